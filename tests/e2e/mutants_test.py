@@ -1,5 +1,4 @@
-"""The quick ones of the planted bugs are found by the simulator: tests/mutants/run --quick. And the page that tells which
-rule each of them breaks names those there are."""
+"""The simulator finds the quick planted bugs, all others still apply, and the printed table names every bug."""
 import glob
 import os
 import re
@@ -9,27 +8,19 @@ import sys
 from cluster import ROOT
 
 MUTANTS = os.path.join(ROOT, 'tests', 'mutants')
-PAGE = os.path.join(ROOT, 'docs', 'design', 'rules-and-planted-bugs.md')
 
 
-def differences(page, names):
-    """In words: what looks like the name of a planted bug on the page and is none, and those it does not name."""
-    named = set(re.findall(r'`([a-z_]+/[a-z0-9_]+)`', page))
-    return ([f'{name} is no planted bug' for name in sorted(named - names)] +
-            [f'{name} is named nowhere' for name in sorted(names - named)])
-
-
-def the_page_names_them_all():
-    assert differences('`a/b_1`, `a/d`; `src/a/b.cc`', {'a/b_1', 'a/c'}) == ['a/d is no planted bug', 'a/c is named nowhere']
+def the_table_names_them_all() -> bool:
+    table = subprocess.check_output([sys.executable, os.path.join(MUTANTS, 'run'), '--list', '--markdown'], text=True)
     files = glob.glob(os.path.join(MUTANTS, '**', '*.mutant'), recursive=True)
-    with open(PAGE, encoding='utf-8') as file:
-        wrong = differences(file.read(), {os.path.relpath(path, MUTANTS).removesuffix('.mutant') for path in files})
-    for line in wrong:
-        print(f'{os.path.relpath(PAGE, ROOT)}: {line}')
+    names = {os.path.relpath(path, MUTANTS).removesuffix('.mutant') for path in files}
+    wrong = names ^ set(re.findall(r'^\| `(\S+)` \| .+ \| .+ \|$', table, re.M))
+    for name in sorted(wrong):
+        print(f'the table and the files differ in {name}')
     return bool(files) and not wrong
 
 
-named = the_page_names_them_all()
+named = the_table_names_them_all()
 done = subprocess.run([sys.executable, os.path.join(MUTANTS, 'run'), '--quick', '--no-build'],
                       stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 print(done.stdout)
