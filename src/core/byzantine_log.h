@@ -57,6 +57,11 @@ struct Settings : replicated_log::Settings {
   std::shared_ptr<const Keyring> keys;         // the members' public ones, and its own
   Bytes domain;                                // its signatures are good for this keyspace alone
   std::map<std::string, std::string> options;  // the protocol's own, by name
+  // A request is ordered only if this holds of its signer and its payload. None: any is.
+  bool (*valid)(NodeId signer, const Bytes& payload) = nullptr;
+  // The host fetches and checks states itself. A SendSnapshot to this node asks for one. The host answers
+  // with a SnapshotReceived of that index once its own durable state is at least that far.
+  bool host_fetches_states = false;
 };
 
 using Protocol = Driver<Request, Event>;

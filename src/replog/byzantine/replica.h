@@ -31,7 +31,7 @@ inline constexpr const char* founded_key = "byzantine/founded";  // Founded: on 
 
 struct StateOptions {                           // when hosts keep their state; equal at all replicas
   std::uint64_t interval = 4096;                // slots
-  std::uint64_t bytes = 16U << 20U;             // or behind so many bytes of values
+  std::uint64_t bytes = 8U << 20U;              // or behind so many bytes of values
   std::size_t most_waiting_bytes = 64U << 20U;  // of each client
 };
 
@@ -137,10 +137,12 @@ class Replica {
  private:
   void refuse(std::uint64_t id, Refusal reason);
   std::uint64_t order(EntryKind kind, bool checkpoint, Bytes payload);
+  [[nodiscard]] bool sound(const byzantine::Request& request) const;
   void order_reads();
   void forget(const RequestId& id);
   void forget_executed();
   void count_testimonies();
+  [[nodiscard]] bool contradicted(Index index, const Digest& own) const;
   void restore(const Founded& founded);
 
   StateOptions states_;

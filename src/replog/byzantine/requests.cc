@@ -5,6 +5,12 @@
 #include "replog/byzantine/replica.h"
 
 namespace quorate::byzantine {
+namespace {
+
+// An empty request takes memory, too.
+std::size_t weight_of(const Request& request) { return request.payload.size() + 512; }
+
+}  // namespace
 
 void Replica::refuse(std::uint64_t id, Refusal reason) {
   emit(byzantine_log::Refused{id, reason, announced_.first == settings_.self ? NodeId() : announced_.first});
@@ -51,18 +57,23 @@ std::uint64_t Replica::order(EntryKind kind, bool checkpoint, Bytes payload) {
   return next_number_ - 1;
 }
 
-bool Replica::genuine(const byzantine::Request& request) const {
+bool Replica::sound(const byzantine::Request& request) const {
   if (request.kind != EntryKind::payload && request.kind != EntryKind::noop) return false;
+  return notary().knows(request.id.client) &&
+         (settings_.valid == nullptr || settings_.valid(request.id.client, request.payload));
+}
+
+bool Replica::genuine(const byzantine::Request& request) const {
+  if (!sound(request)) return false;
   const auto known = requests_.find(request.id);
   return (known != requests_.end() && known->second.request == request) || notary().genuine(request);
 }
 
 void Replica::hear(Env& env, NodeId from, byzantine::Request& m) {
-  const bool sound = m.kind == EntryKind::payload || m.kind == EntryKind::noop;
-  if (!sound || !clients_.awaits(m.id) || requests_.contains(m.id)) return;
+  if (!sound(m) || !clients_.awaits(m.id) || requests_.contains(m.id)) return;
   std::size_t& bytes = waiting_bytes_[m.id.client];
   if (from != settings_.self && (bytes > states_.most_waiting_bytes || !notary().genuine(m))) return;
-  bytes += m.payload.size();
+  bytes += weight_of(m);
   arrivals_.emplace(++last_arrival_, m.id);
   const RequestId id = m.id;
   requests_.emplace(id, Waiting{std::move(m), last_arrival_, {}, env.now});
@@ -94,7 +105,7 @@ void Replica::forget(const RequestId& id) {
   const auto request = requests_.extract(id);
   if (!request) return;
   arrivals_.erase(request.mapped().arrival);
-  waiting_bytes_[id.client] -= request.mapped().request.payload.size();
+  waiting_bytes_[id.client] -= weight_of(request.mapped().request);
 }
 
 // Those that will never be executed any more, or were within a state that was brought.

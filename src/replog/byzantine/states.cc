@@ -51,12 +51,25 @@ void Replica::hear(Env& /*env*/, NodeId from, Testimony& m) {
   count_testimonies();
 }
 
+// Most replicas came to something else, honest ones among them.
+bool Replica::contradicted(Index index, const Digest& own) const {
+  std::map<Digest, std::size_t> others;
+  return std::ranges::any_of(testimonies_, [&](const auto& told) {
+    const auto at = told.second.find(index);
+    return at != told.second.end() && at->second.foundation != own &&
+           ++others[at->second.foundation] > notary().replicas().size() / 2;
+  });
+}
+
 void Replica::count_testimonies() {
   for (auto own = foundations_.rbegin(); own != foundations_.rend(); ++own) {
     const auto& [index, foundation] = *own;
     if (foundation.state.empty()) continue;
     Founded founded{foundation, {}, false};
     const Digest digest = digest_of(foundation);
+    if (contradicted(index, digest))
+      return halt("its state at entry " + to_string(index) +
+                  " differs from that of most members: remove this member, and add it again with no data");
     for (const auto& [node, told] : testimonies_) {
       const auto at = told.find(index);
       const bool same = at != told.end() && at->second.foundation == digest;
@@ -96,7 +109,11 @@ void Replica::hear(Env& env, NodeId from, Founded& m) {
     if (!instead) wanted_from_ = any_other(env.rng);
     wanted_ = m;
     wanted_until_ = env.now + long_enough * settings_.election_timeout;
-    tell_common(wanted_from_, AskState{m.foundation.index});
+    if (settings_.host_fetches_states) {
+      emit(byzantine_log::SendSnapshot{settings_.self, view(), m.foundation.index});
+    } else {
+      tell_common(wanted_from_, AskState{m.foundation.index});
+    }
   }
   if (!newer) return;
   founded_ = std::move(m);
@@ -104,6 +121,7 @@ void Replica::hear(Env& env, NodeId from, Founded& m) {
 }
 
 void Replica::hear(Env& /*env*/, NodeId from, const AskState& m) {
+  if (settings_.host_fetches_states) return;
   if (m.index != founded_.foundation.index) return tell_founded(from);
   if (states_under_way_.insert(from).second) emit(byzantine_log::SendSnapshot{from, view(), m.index});
 }
@@ -119,6 +137,7 @@ void Replica::ask(Env& /*env*/, byzantine_log::SnapshotDelivered& request) {
 void Replica::ask(Env& /*env*/, byzantine_log::SnapshotReceived& request) {
   if (!wanted_ || request.meta.index != wanted_->foundation.index) return;
   const Founded wanted = *std::exchange(wanted_, std::nullopt);
+  if (settings_.host_fetches_states) request.meta.digest = wanted.foundation.state;  // the host has checked
   if (request.meta.digest != wanted.foundation.state || wanted.foundation.index <= executed_) return;
   if (wanted.foundation.index >= founded_.foundation.index) founded_ = wanted;
   restore(wanted);
@@ -129,6 +148,7 @@ void Replica::restore(const Founded& founded) {
   executed_ = logged_ = cut_ = host_durable_ = foundation.index;
   clients_ = foundation.clients;
   foundations_.clear();
+  behind_foundation_ = 0;  // as at those that came to this state by themselves
   const SnapshotMeta meta{foundation.index, foundation.epoch, foundation.membership, foundation.state};
   write(founded_key, codec::encode(founded));
   writes_.emplace_back(SnapshotTaken{meta});
