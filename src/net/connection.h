@@ -57,6 +57,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
     reader_.set_max_payload(max_payload);
     traffic_ = std::move(traffic);
   }
+  struct Handshake {             // the owner's notes
+    std::string nonce;           // drawn by this side
+    std::optional<Hello> hello;  // waits for its proof
+    std::string key;             // that the other side has proven
+  };
+  [[nodiscard]] Handshake& handshake() { return handshake_; }
   [[nodiscard]] bool open() const { return open_; }
   [[nodiscard]] const std::string& remote() const { return remote_; }
   [[nodiscard]] Clock::time_point last_received() const { return last_received_; }
@@ -79,6 +85,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::shared_ptr<Traffic> traffic_;
   std::size_t max_queued_;
   std::string remote_;
+  Handshake handshake_;
   FrameReader reader_;
   std::vector<Piece> queued_;
   std::vector<Piece> writing_;

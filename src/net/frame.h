@@ -49,6 +49,15 @@ struct Hello {
   std::vector<std::string> peer_urls{};  // where the dialler is reached
   NodeId claims{};                       // one that wants to join: who it is, if it is configured
   Hosted hosted{};
+  std::string nonce{};  // for the other side to sign (proofs.cc); empty: the dialler has no key
+};
+struct Proof {
+  std::string key{};
+  std::string signature{};
+};
+struct Challenge {
+  std::string nonce{};
+  Proof proof{};
 };
 
 struct Welcome {  // the accepting side agrees
@@ -71,6 +80,7 @@ enum class Refusal : std::uint8_t {
   not_member = 6,  // a joining node's addresses are in no membership yet
   busy = 7,
   misfit = 8,  // their keyspaces do not fit together
+  key = 9,     // the dialler has not proven the key of the member that it claims to be
 };
 struct Refuse {
   Refusal reason = Refusal::busy;
@@ -95,11 +105,13 @@ struct Pong {
   std::uint64_t number = 0;
 };
 
-using Control = std::variant<Hello, Welcome, Refuse, Invite, Ping, Pong>;
+using Control = std::variant<Hello, Welcome, Refuse, Invite, Ping, Pong, Challenge, Proof>;
 
 BOOST_DESCRIBE_STRUCT(HostedKeyspace, (), (name, protocol, generation, abilities))
 BOOST_DESCRIBE_STRUCT(Hosted, (), (keyspaces, protocols))
-BOOST_DESCRIBE_STRUCT(Hello, (), (version, cluster, from, to, instance, peer_urls, claims, hosted))
+BOOST_DESCRIBE_STRUCT(Hello, (), (version, cluster, from, to, instance, peer_urls, claims, hosted, nonce))
+BOOST_DESCRIBE_STRUCT(Proof, (), (key, signature))
+BOOST_DESCRIBE_STRUCT(Challenge, (), (nonce, proof))
 BOOST_DESCRIBE_STRUCT(Welcome, (), (version, cluster, from, instance, removed_from, hosted))
 BOOST_DESCRIBE_STRUCT(Refuse, (), (reason, words))
 BOOST_DESCRIBE_STRUCT(Known, (), (id, peer_urls))

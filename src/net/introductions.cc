@@ -82,6 +82,13 @@ void Peers::on_hello(Connection& connection, const Hello& hello) {
     warn(connection, "refused", refused->words);
     return dismiss(connection, *refused);
   }
+  if (challenged(connection, hello)) return;
+  if (auto wrong = handler_.wrong_key(hello.from, connection.handshake().key, false)) {
+    warn(connection, "refused", *wrong);
+    dismiss(connection, Refuse{Refusal::key, *std::move(wrong)});
+    if (const auto known = peers_.find(hello.from); known != peers_.end()) dial_peer(*known->second);
+    return;
+  }
   auto introduced = strangers_.extract(&connection);
   Peer& peer = peer_at(hello.from);
   if (!peer.wanted && !peer.in) {
@@ -122,12 +129,10 @@ void Peers::on_welcome(Connection& connection, Peer& peer, const Welcome& welcom
     wrong = "it is node " + to_string(welcome.from);
   } else if (auto misfit = handler_.misfit(peer.id, welcome.hosted)) {
     wrong = *std::move(misfit);
+  } else if (auto key = handler_.wrong_key(peer.id, connection.handshake().key, true)) {
+    wrong = *std::move(key);
   }
-  if (!wrong.empty()) {
-    const std::string remote = connection.remote();
-    connection.close();
-    return closed(connection, remote + ": " + wrong);
-  }
+  if (!wrong.empty()) return hang_up(connection, wrong);
   peer.out_ready = true;
   peer.met = true;
   handler_.met(peer.id, welcome.hosted);

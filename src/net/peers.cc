@@ -150,12 +150,14 @@ void Peers::on_dialled(NodeId id, std::expected<std::unique_ptr<Stream>, std::st
       std::make_shared<Connection>(std::move(*stream), owner(), strangers_traffic_, config_.max_queued_bytes);
   owners_.emplace(peer.out.get(), id);
   peer.out->start();
+  if (config_.key) peer.out->handshake().nonce = crypto::random_seed();
   peer.out->send_control(Hello{.cluster = config_.cluster,
                                .from = config_.self,
                                .to = id,
                                .instance = config_.instance,
                                .peer_urls = config_.peer_urls,
-                               .hosted = handler_.hosted()});
+                               .hosted = handler_.hosted(),
+                               .nonce = peer.out->handshake().nonce});
 }
 
 void Peers::retry_later(Peer& peer, const std::string& reason) {
@@ -176,9 +178,13 @@ void Peers::control(Connection& connection, Control message) {
   const bool dialled = peer && peer->out.get() == &connection;
   if (auto* hello = std::get_if<Hello>(&message)) {
     if (strangers_.contains(&connection)) on_hello(connection, *hello);
+  } else if (auto* proof = std::get_if<Proof>(&message)) {
+    if (strangers_.contains(&connection)) on_proof(connection, *proof);
   } else if (!peer) {
     closed(connection, "spoke before it said who it is");
     connection.close();
+  } else if (auto* challenge = std::get_if<Challenge>(&message)) {
+    if (dialled) on_challenge(connection, *peer, *challenge);
   } else if (auto* welcome = std::get_if<Welcome>(&message)) {
     if (dialled) on_welcome(connection, *peer, *welcome);
   } else if (auto* refused = std::get_if<Refuse>(&message)) {

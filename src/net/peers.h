@@ -20,6 +20,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "core/durations.h"
+#include "crypto/key.h"
 #include "net/address.h"
 #include "net/connection.h"
 #include "net/frame.h"
@@ -47,6 +48,7 @@ struct PeersConfig {
   std::chrono::milliseconds last_words{5000};
   std::chrono::milliseconds first_retry{50};
   std::chrono::milliseconds last_retry{1000};
+  std::optional<crypto::Key> key = {};  // this node's own, which it proves to peers
 };
 
 class PeersHandler {
@@ -73,6 +75,12 @@ class PeersHandler {
     return std::nullopt;
   }
   virtual void met(NodeId /*peer*/, const Hosted& /*theirs*/) {}
+  // What this node has against a peer that has proven `key`, which is empty if it has proven none. `dialled`:
+  // this node has reached it at its address.
+  [[nodiscard]] virtual std::optional<std::string> wrong_key(NodeId /*peer*/, const std::string& /*key*/,
+                                                             bool /*dialled*/) {
+    return std::nullopt;
+  }
 };
 
 class Peers final : private ConnectionOwner {
@@ -92,6 +100,8 @@ class Peers final : private ConnectionOwner {
   void send(NodeId to, KeyspaceId keyspace, Bytes frame);
   void flush();  // one write per peer for all that was queued since the last call
   void stop();
+  // Closes the connections whose keys the handler objects to by now. True if there was one.
+  bool check_keys();
 
   struct PeerStatus {
     NodeId id;
@@ -121,6 +131,10 @@ class Peers final : private ConnectionOwner {
   void closed(Connection& connection, const std::string& reason) override;
 
   void on_hello(Connection& connection, const Hello& hello);
+  bool challenged(Connection& connection, const Hello& hello);  // true: its proof is awaited
+  void on_challenge(Connection& connection, Peer& peer, const Challenge& challenge);
+  void on_proof(Connection& connection, const Proof& proof);
+  void hang_up(Connection& connection, const std::string& why);
   void welcome(Peer& peer);
   void on_welcome(Connection& connection, Peer& peer, const Welcome& welcome);
   void on_pong(Peer& peer, std::uint64_t number);
