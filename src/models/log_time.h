@@ -37,4 +37,12 @@ bool advance(State& state, const Tick& tick) {
   return true;
 }
 
+// The same with Place::agreed_time. Where there is one, the tick only tells when to look at it.
+template <class State>
+bool advance(State& state, const Tick& tick, const std::optional<Duration>& agreed) {
+  if (!agreed) return advance(state, tick);
+  const ClockReading now{.node = {}, .incarnation = 1, .shown = *agreed};
+  return now != state.last_tick && advance(state, Tick{now, state.ticks});
+}
+
 }  // namespace quorate::models

@@ -34,6 +34,9 @@ struct Place {
   Index index;
   Epoch epoch;  // of its entry; each protocol that a keyspace has counts its own
   NodeId origin;
+  // Only where members may lie: the time that a quorum's clocks agree on. It begins anywhere, never goes back
+  // and never runs fast. There every voter's periodic() is asked, and a clock in a command proves nothing.
+  std::optional<Duration> agreed_time = {};
 };
 
 class Model {

@@ -192,7 +192,7 @@ Stepwise<Error> Implementation::tick(std::string_view request, storage::Transact
   const auto parsed = codec::decode<Tick>(Bytes::copy(request));
   if (!parsed || parsed->now.shown < Duration::zero()) co_return Error::malformed;
   if (alarms_.raised(etcdserverpb::CORRUPT)) co_return Error::corrupt;  // no lease ends on a state in doubt
-  if (!advance(state_, *parsed)) co_return Error::none;
+  if (!advance(state_, *parsed, agreed_time_)) co_return Error::none;
   pace.spend(Pace::of_a_command);
   while (leases_.begin_next(state_, txn)) {
     pace.spend(Pace::of_a_command);

@@ -34,6 +34,11 @@ class Implementation final : public EtcdModel {
   explicit Implementation(std::size_t most_answer_bytes) : most_answer_bytes_(most_answer_bytes) {}
 
   void open(storage::Engine& engine) override;
+  std::optional<Bytes> begin_at(const Place& place, const Bytes& command, storage::Transaction& txn,
+                                Pace& pace) override {
+    agreed_time_ = place.agreed_time;
+    return begin(command, txn, pace);
+  }
   Bytes apply(const Bytes& command, storage::Transaction& txn) override;
   std::optional<Bytes> begin(const Bytes& command, storage::Transaction& txn, Pace& pace) override;
   std::optional<Bytes> go_on() override { return steps(); }
@@ -119,6 +124,8 @@ class Implementation final : public EtcdModel {
 
   const std::size_t most_answer_bytes_;
   storage::Engine* engine_ = nullptr;
+  std::optional<Duration> agreed_time_;  // of the command at hand
+
   State state_;    // after what was applied last
   State visible_;  // what readers see: after the last committed(), or what publish_before() tells
   State saved_;    // by the last settle()

@@ -116,7 +116,7 @@ Implementation::Answered Implementation::execute(const Touch& touch, storage::Tr
 
 Implementation::Answered Implementation::execute(const Tick& tick, storage::Transaction& txn) {
   if (tick.now.shown < Duration::zero()) return {Error::marshalling_error, {}};
-  if (!advance(state_, tick)) return {};
+  if (!advance(state_, tick, agreed_time_)) return {};
   sessions_.begin(state_, txn);
   for (const std::int64_t id : sessions_.expired(state_.log_time, endings_per_tick)) {
     ++state_.zxid;

@@ -20,6 +20,11 @@ namespace quorate::models::znode {
 class Implementation final : public ZnodeModel {
  public:
   void open(storage::Engine& engine) override;
+  std::optional<Bytes> begin_at(const Place& place, const Bytes& command, storage::Transaction& txn,
+                                Pace& pace) override {
+    agreed_time_ = place.agreed_time;
+    return Model::begin(command, txn, pace);
+  }
   Bytes apply(const Bytes& command, storage::Transaction& txn) override;
   void settle(storage::Transaction& txn) override;
   void committed(Index) override;
@@ -88,6 +93,8 @@ class Implementation final : public ZnodeModel {
   void catch_up(const Reader& who, std::string_view path, std::uint8_t way, std::int64_t since);
 
   storage::Engine* engine_ = nullptr;
+  std::optional<Duration> agreed_time_;  // of the command at hand
+
   State state_;  // after what was applied last
   State saved_;  // by the last settle()
   Sessions sessions_;
