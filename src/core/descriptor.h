@@ -8,6 +8,7 @@
 #include <map>
 #include <string_view>
 
+#include "core/byzantine_log.h"
 #include "core/replicated_log.h"
 
 namespace quorate {
@@ -47,6 +48,7 @@ struct Descriptor {
   // Whether these are its records, as the first release left them: it did not note whose they are. None: that
   // release did not have it.
   bool (*wrote)(const std::map<RecordKey, Bytes>& records) = nullptr;
+  byzantine_log::Factory make_byzantine = {};  // in the place of `make`, where members may lie
 };
 
 }  // namespace quorate

@@ -6,8 +6,10 @@
 
 #include "agreement/paxos/paxos.h"
 #include "agreement/paxos/witness.h"
+#include "replog/hotstuff/hotstuff.h"
 #include "replog/multi_paxos/multi_paxos.h"
 #include "replog/multi_paxos/witness.h"
+#include "replog/pbft/pbft.h"
 #include "replog/raft/raft.h"
 #include "replog/raft/witness.h"
 #include "replog/slots/slot_log.h"
@@ -21,6 +23,9 @@ namespace {
 using replicated_log::Settings;
 
 constexpr std::size_t voters_for(std::size_t f) { return 2 * f + 1; }
+constexpr std::size_t replicas_for(std::size_t f) { return 3 * f + 1; }
+
+std::vector<Write> state_alone(const SnapshotMeta& state) { return {SnapshotTaken{state}}; }
 
 std::unique_ptr<replicated_log::Protocol> slots_over_paxos(const Settings& settings, Recovered recovered) {
   const auto agreement = [](const agreement::Settings& of_slot, Recovered records) {
@@ -31,7 +36,7 @@ std::unique_ptr<replicated_log::Protocol> slots_over_paxos(const Settings& setti
 
 }  // namespace
 
-std::span<const Descriptor> all() {
+std::span<const Descriptor> detail::registered() {
   static const auto paxos_log = slots::witness_over(paxos::witness());
   static const std::vector<Descriptor> protocols{
       {.name = "raft",
@@ -80,15 +85,41 @@ std::span<const Descriptor> all() {
        .rejoin = zab::rejoin,
        .can = {.lease_reads = true, .membership = true, .transfer = true},
        .witness = &zab::witness()},
+      {.name = "pbft",
+       .title = "Practical Byzantine fault tolerance",
+       .paper = "Castro, Liskov, Practical Byzantine Fault Tolerance (1999, 2002)",
+       .faults = FaultModel::byzantine,
+       .nodes_for = replicas_for,
+       .begin_with = state_alone,
+       .can = {.membership = true},
+       .make_byzantine = pbft::make_pbft},
+      {.name = "hotstuff",
+       .title = "Chained HotStuff",
+       .paper = "Yin, Malkhi, Reiter, Gueta, Abraham, HotStuff (2019)",
+       .faults = FaultModel::byzantine,
+       .nodes_for = replicas_for,
+       .begin_with = state_alone,
+       .can = {.membership = true},
+       .make_byzantine = hotstuff::make_hotstuff},
   };
   return protocols;
 }
 
+std::span<const Descriptor> all() {
+  static const std::vector<Descriptor> crashing = [] {
+    std::vector<Descriptor> found;
+    std::ranges::copy_if(detail::registered(), std::back_inserter(found),
+                         [](const Descriptor& each) { return each.faults == FaultModel::crash; });
+    return found;
+  }();
+  return crashing;
+}
+
 std::expected<const Descriptor*, std::string> find(std::string_view name) {
-  const auto it = std::ranges::find(all(), name, &Descriptor::name);
-  if (it != all().end()) return &*it;
+  const auto it = std::ranges::find(served(), name, &Descriptor::name);
+  if (it != served().end()) return &*it;
   std::string known;
-  for (const auto& protocol : all()) {
+  for (const auto& protocol : served()) {
     if (!known.empty()) known += ", ";
     known += protocol.name;
   }

@@ -15,9 +15,15 @@ using quorate::Descriptor;
 using quorate::Family;
 using quorate::FaultModel;
 
+// Those whose members crash, and do not lie. Each has `make` and a witness.
 [[nodiscard]] std::span<const Descriptor> all();
+// These, and the Byzantine ones: all that a node can run.
+[[nodiscard]] std::span<const Descriptor> served();
+namespace detail {
+[[nodiscard]] std::span<const Descriptor> registered();
+}
 
-// An error names the protocols there are.
+// Among served(). An error names the protocols there are.
 [[nodiscard]] std::expected<const Descriptor*, std::string> find(std::string_view name);
 
 const char* to_string(Family family);

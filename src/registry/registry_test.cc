@@ -17,7 +17,8 @@ TEST(Registry, FindsByName) {
 TEST(Registry, AnUnknownNameIsAnsweredWithThoseThereAre) {
   const auto unknown = find("paxoz");
   ASSERT_FALSE(unknown);
-  EXPECT_EQ(unknown.error(), "unknown protocol \"paxoz\"; there are: raft, paxos, multi_paxos, zab");
+  EXPECT_EQ(unknown.error(),
+            "unknown protocol \"paxoz\"; there are: raft, paxos, multi_paxos, zab, pbft, hotstuff");
 }
 
 TEST(Registry, NamesAreUnique) {

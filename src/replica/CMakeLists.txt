@@ -17,8 +17,15 @@ quorate_library(replica
           state.cc
           state_inspection.cc
           sessions.cc
-  DEPENDS quorate_core quorate_storage fmt::fmt)
+          bft/adapter.cc
+          bft/borrower.cc
+          bft/council.cc
+          bft/guard.cc
+          bft/lender.cc
+          bft/motions.cc
+  DEPENDS quorate_core quorate_crypto quorate_storage fmt::fmt)
 quorate_test(replica
   SOURCES sessions_test.cc snapshot_sender_test.cc snapshot_receiver_test.cc state_test.cc pending_test.cc replica_commands_test.cc replica_reads_test.cc
           replica_changes_test.cc replica_snapshots_test.cc replica_driving_test.cc replica_digests_test.cc replica_steps_test.cc succession_test.cc
   DEPENDS quorate_replica quorate_registry)
+quorate_test(bft SOURCES bft/council_test.cc bft/guard_test.cc DEPENDS quorate_replica quorate_registry quorate_standalone)

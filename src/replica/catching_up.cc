@@ -27,6 +27,7 @@ Index CatchingUp::sure_of() const {
 }
 
 void CatchingUp::heard_of_later(const Env& env, NodeId from) {
+  if (common_.wary) return;
   if (common_.generation_is_over() || env.now < asked_at_ + common_.config.retry_interval / 4) return;
   asked_at_ = env.now;
   // Who joined, and has not come to an entry that says who takes part, can not begin a generation with that.
@@ -41,6 +42,7 @@ void CatchingUp::on_frame(const Env& env, NodeId from, const GenerationBegun& fr
 void CatchingUp::on_frame(const Env& env, NodeId from, const AskRest& frame) {
   const State& state = common_.state;
   if (frame.generation >= common_.lineage.now().number) return;
+  if (common_.wary && common_.membership.find(from) == nullptr) return;
   const Index end = state.generation().end_of(frame.generation);
   if (!end.none() && frame.from > end) return;  // it has everything, and will apply it
   auto entries = frame.from.none() ? std::vector<Entry>() : state.recent(frame.from, end, rest_bytes);

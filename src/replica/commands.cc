@@ -47,12 +47,34 @@ void Commands::propose_succession(const Env& env, Bytes succession, Done done) {
 }
 
 // No more are proposed than is applied and flushed in time: both pile up in memory.
+bool Commands::lags() const {
+  return flushes_.lag() || common_.state.waiting_bytes() > common_.config.max_pending_bytes / 4;
+}
+
 bool Commands::must_wait() const {
-  const bool apply_lags = common_.state.waiting_bytes() > common_.config.max_pending_bytes / 4;
-  return common_.leader.none() || congested_ || (common_.leads() && (flushes_.lag() || apply_lags));
+  return common_.leader.none() || congested_ || (common_.leads() && lags());
+}
+
+// Under a Byzantine protocol each member proposes for itself, and signs. Signatures cost more than commands
+// do, so what comes meanwhile waits for the next commit and shares one.
+void Commands::pump_signed(Env& env) {
+  forwarded_.clear();
+  forwarded_bytes_ = 0;
+  successions_.clear();
+  if (unsent_.empty() && report_.empty()) return;
+  if (congested_ || lags() || common_.generation_is_over() || !common_.membership.votes(common_.config.self))
+    return;
+  congested_ = true;
+  common_.arm_tick(env);
+  propose_batches(env, take_unsent(env.now));
+  for (Command& command : std::exchange(successions_, {})) {
+    if (propose_batch(env, {{command}, common_.config.self})) requeue(command.id.number);
+  }
+  if (!report_.empty()) propose_batch(env, {});
 }
 
 void Commands::pump(Env& env) {
+  if (common_.lineage.byzantine()) return pump_signed(env);
   if (unsent_.empty() && forwarded_.empty() && successions_.empty()) return;
   if (must_wait()) return;
   if (!common_.leads() && !forwarded_.empty()) {
@@ -139,6 +161,8 @@ std::optional<rl::Refused> Commands::propose_batch(Env& env, const CommandBatch&
   const std::uint64_t id = common_.new_id();
   std::vector<Bytes> payloads;
   payloads.push_back(codec::encode(batch));
+  if (common_.lineage.byzantine())
+    payloads[0] = codec::encode(SignedEntry{common_.config.self, std::exchange(report_, {}), payloads[0]});
   return runner_.ask(env, id, rl::Propose{id, std::move(payloads)});
 }
 
@@ -243,7 +267,8 @@ void Commands::expire(const Env& env) {
     const Failure failure = slot->sent ? Failure::timed_out : Failure::no_leader;
     (*pending_.settle(number))(std::unexpected(failure));
   }
-  if (common_.leads()) return;  // what was proposed here stays in the log until leadership changes
+  // What a trusted leader proposed stays in its log, in order, until leadership changes.
+  if (common_.leads() && !common_.lineage.byzantine()) return;
   // At growing intervals: each repetition is one more entry in the log, and a cluster that takes longer than
   // the interval must not be kept busy with repetitions.
   constexpr unsigned most_doublings = 3;

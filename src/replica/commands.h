@@ -22,6 +22,7 @@ class Commands {
 
   void propose(const Env& env, Bytes command, Done done, std::uint64_t stream);
   void propose_succession(const Env& env, Bytes succession, Done done);  // not bounded: few ask for one
+  [[nodiscard]] Report& report() { return report_; }  // to the council; it leaves with the next batch
   void pump(Env& env);
   void expire(const Env& env);
 
@@ -33,7 +34,10 @@ class Commands {
 
   // There is a new leader.
   void send_anew();
-  void protocol_ended() { congested_ = false; }
+  void protocol_ended() {
+    congested_ = false;
+    report_ = {};
+  }
 
   void on_frame(Forward&& frame);
   void on_frame(const Env& env, const ForwardRefused& frame);
@@ -44,7 +48,9 @@ class Commands {
   void close();
 
  private:
+  [[nodiscard]] bool lags() const;
   [[nodiscard]] bool must_wait() const;
+  void pump_signed(Env& env);
   void pump_successions(Env& env);
   std::vector<Command> take_unsent(Instant now);
   void propose_batches(Env& env, const std::vector<Command>& commands);
@@ -58,6 +64,7 @@ class Commands {
   Runner& runner_;
   const Flushes& flushes_;
   PendingCommands pending_;
+  Report report_;
   std::vector<std::uint64_t> unsent_;  // numbers of pending commands that wait for the next pump
   std::vector<Command> forwarded_;     // other nodes' commands that wait for the next pump
   std::size_t forwarded_bytes_ = 0;

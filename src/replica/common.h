@@ -2,6 +2,7 @@
 // Whatever else a part knows is its own.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -9,6 +10,7 @@
 
 #include "core/codec.h"
 #include "models/model.h"
+#include "quorum/quorum.h"
 #include "replica/host.h"
 #include "replica/lineage.h"
 #include "replica/messages.h"
@@ -32,6 +34,20 @@ struct Common {
   [[nodiscard]] bool generation_is_over() const { return state.generation().number > lineage.now().number; }
   [[nodiscard]] std::uint64_t new_id() { return ++last_id; }  // of proposals, barriers and changes
 
+  // Where members may lie: the nodes whose word counts, how many of the others say something, and whether an
+  // honest one must be among these.
+  [[nodiscard]] std::vector<NodeId> counting() const {
+    return membership.members.empty() ? config.signing.sponsors : membership.voters();
+  }
+  [[nodiscard]] bool counts(NodeId node) const { return std::ranges::count(counting(), node) != 0; }
+  [[nodiscard]] std::size_t counted(const auto& says) const {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(counting(), [&](NodeId node) { return node != config.self && says(node); }));
+  }
+  [[nodiscard]] bool one_honest(const auto& says) const {
+    return counted(says) > quorum::byzantine_faults(counting().size());
+  }
+
   void send(NodeId to, const Frame& frame) { host.send(to, codec::encode(frame)); }
   void halt(const std::string& reason) {
     if (std::exchange(halted, true)) return;
@@ -49,6 +65,7 @@ struct Common {
   Lineage lineage;
   bool halted = false;  // or closed
   bool ticking = false;
+  bool wary = false;  // no single member is believed (bft/guard.h)
   std::uint64_t last_id = 0;
 
   // As its protocol told last.

@@ -47,6 +47,8 @@ struct Succession {
   std::uint64_t ends = 0;
   std::string from;  // its protocol
   std::string to;    // the next one's
+  std::vector<Member> members =
+      {};  // of the next one, where a Byzantine protocol ends or begins; empty: the same
 };
 struct SuccessionResult {
   bool done = false;
@@ -63,7 +65,7 @@ inline constexpr const char* generation_key = "host/generation";
 
 BOOST_DESCRIBE_STRUCT(Past, (), (protocol, end))
 BOOST_DESCRIBE_STRUCT(Generation, (), (number, protocol, past))
-BOOST_DESCRIBE_STRUCT(Succession, (), (ends, from, to))
+BOOST_DESCRIBE_STRUCT(Succession, (), (ends, from, to, members))
 BOOST_DESCRIBE_STRUCT(SuccessionResult, (), (done, now))
 BOOST_DESCRIBE_STRUCT(GenerationRecord, (), (generation, begins))
 

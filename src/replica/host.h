@@ -3,11 +3,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "core/descriptor.h"
 #include "core/effects.h"
+#include "core/keyring.h"
 #include "core/replicated_log.h"
 #include "replica/generation.h"
 
@@ -37,6 +39,17 @@ class Host {
   virtual void leader_changed(NodeId leader, Epoch epoch) = 0;
   virtual void membership_changed(const Membership& membership) = 0;
   virtual void generation_changed(const Generation& /*generation*/) {}
+  // For Byzantine protocols: the public key that a member has proven here, or an empty one; and the key that
+  // the members have agreed on, which is told again and again.
+  [[nodiscard]] virtual std::string key_of(NodeId /*member*/) const { return {}; }
+  virtual void key_agreed(NodeId /*member*/, const std::string& /*key*/) {}
+};
+
+// What Byzantine protocols need. The host must also prove the sender of each frame.
+struct Signing {
+  std::shared_ptr<const Keyring> keys;
+  Bytes domain;                  // names cluster and keyspace: signatures are good nowhere else
+  std::vector<NodeId> sponsors;  // of a node that joins: the members that it knows before it has a state
 };
 
 struct Config {
@@ -66,6 +79,7 @@ struct Config {
   std::vector<Descriptor> protocols = {};
   std::string protocol = {};
   replicated_log::Settings settings = {};
+  Signing signing = {};
 };
 
 }  // namespace quorate::replica

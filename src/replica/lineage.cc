@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "core/codec.h"
+#include "replica/bft/adapter.h"
+#include "replica/bft/contexts.h"
 
 namespace quorate::replica {
 namespace {
@@ -74,7 +76,16 @@ std::unique_ptr<Lineage::Protocol> Lineage::resume(Recovered recovered, Generati
     recovered.snapshot = begins_;
   }
   recovered.log.erase(recovered.log.begin(), own);
-  return runs->make(settings_, std::move(recovered));
+  return make(*runs, settings_, std::move(recovered));
+}
+
+std::unique_ptr<Lineage::Protocol> Lineage::make(const Descriptor& runs, replicated_log::Settings settings,
+                                                 Recovered recovered) {
+  byzantine_ = runs.make_byzantine != nullptr;
+  if (!byzantine_) return runs.make(settings, std::move(recovered));
+  if (now_.number == 0)
+    drop_contexts((recovered.snapshot ? recovered.snapshot->membership : settings.initial).members);
+  return adapt(runs.make_byzantine, settings, signing_, std::move(recovered));
 }
 
 std::unique_ptr<Lineage::Protocol> Lineage::adopt(const Recovered& recovered, Generation next,
@@ -95,6 +106,11 @@ std::unique_ptr<Lineage::Protocol> Lineage::begin(Generation next, const Snapsho
                                                   std::vector<Entry> rest, NodeId first_leader) {
   const auto* runs = find(next.protocol);
   if (runs == nullptr || runs->begin_with == nullptr) return nullptr;
+  // A Byzantine protocol begins where it did at all others, also if the state is further.
+  if (runs->make_byzantine && !next.past.empty() && next.past.back().end < state.index) {
+    const SnapshotMeta first{next.past.back().end, {}, state.membership, {}};
+    return begin(std::move(next), first, durable, std::move(rest), first_leader);
+  }
   now_ = std::move(next);
   begins_ = state;
   begins_open_ = !durable;
@@ -119,7 +135,7 @@ std::unique_ptr<Lineage::Protocol> Lineage::begin(Generation next, const Snapsho
   auto settings = settings_;
   settings.initial = state.membership;
   settings.first_leader = first_leader;
-  return runs->make(settings, std::move(found));
+  return make(*runs, std::move(settings), std::move(found));
 }
 
 void Lineage::add(Write write) {

@@ -17,6 +17,7 @@
 #include "core/effects.h"
 #include "core/replicated_log.h"
 #include "replica/generation.h"
+#include "replica/host.h"
 
 namespace quorate::replica {
 
@@ -32,10 +33,11 @@ class Lineage {
   using Protocol = replicated_log::Protocol;
 
   Lineage() = default;  // of a replica that was given its protocol, and knows no other
-  Lineage(std::vector<Descriptor> protocols, replicated_log::Settings settings)
-      : protocols_(std::move(protocols)), settings_(std::move(settings)) {}
+  Lineage(std::vector<Descriptor> protocols, replicated_log::Settings settings, Signing signing = {})
+      : protocols_(std::move(protocols)), settings_(std::move(settings)), signing_(std::move(signing)) {}
 
   [[nodiscard]] const Generation& now() const { return now_; }
+  [[nodiscard]] bool byzantine() const { return byzantine_; }  // its protocol is
   [[nodiscard]] const Descriptor* find(std::string_view protocol) const;
 
   // At a start: makes the protocol that goes on with what was recovered of `recorded`. Null where the
@@ -70,6 +72,8 @@ class Lineage {
  private:
   static constexpr std::uint64_t tag_bits = 63ULL << 56U;  // a protocol's own timers stay below them
   [[nodiscard]] std::uint64_t tag() const { return now_.number << 56U & tag_bits; }
+  std::unique_ptr<Protocol> make(const Descriptor& runs, replicated_log::Settings settings,
+                                 Recovered recovered);
   void recall(const Recovered& recovered);
   void add(Write write);  // to what is due
   void note(const Write& write);
@@ -77,7 +81,9 @@ class Lineage {
 
   std::vector<Descriptor> protocols_;
   replicated_log::Settings settings_;
+  Signing signing_;
   Generation now_;
+  bool byzantine_ = false;
   SnapshotMeta begins_;       // none: where its log does
   bool begins_open_ = false;  // the log is not cut there yet
   std::vector<Entry> unapplied_;

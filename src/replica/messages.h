@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <variant>
 #include <vector>
 
@@ -127,9 +128,29 @@ struct Rest {
   bool last = false;           // of the generation
 };
 
-using Frame =
-    std::variant<ProtocolFrame, Forward, ForwardRefused, ForwardReconfigure, ForwardTransfer, ForwardAnswer,
-                 SnapshotChunk, SnapshotAck, DigestAsk, DigestTold, GenerationBegun, AskRest, Rest>;
+// Among members that may lie (bft/).
+struct Standing {
+  std::uint64_t runs = 0;     // the generation of the sender's protocol
+  std::uint64_t reached = 0;  // that of its state
+  bool byzantine = true;      // its protocol is
+};
+struct AskOffer {
+  std::uint64_t attempt = 0;  // each is answered with one state, however often it is asked
+  Index least;
+  bool current = false;  // the state as it is, not that of the latest checkpoint
+  bool send = false;     // its rows, as SnapshotChunks
+};
+struct Offer {
+  std::uint64_t attempt = 0;
+  Index index;
+  std::string fingerprint;
+  std::uint64_t bytes = 0;
+  friend bool operator==(const Offer&, const Offer&) = default;
+};
+
+using Frame = std::variant<ProtocolFrame, Forward, ForwardRefused, ForwardReconfigure, ForwardTransfer,
+                           ForwardAnswer, SnapshotChunk, SnapshotAck, DigestAsk, DigestTold, GenerationBegun,
+                           AskRest, Rest, Standing, AskOffer, Offer>;
 
 BOOST_DESCRIBE_STRUCT(ProtocolFrame, (), (message, generation))
 BOOST_DESCRIBE_STRUCT(Forward, (), (commands, succession))
@@ -145,5 +166,8 @@ BOOST_DESCRIBE_STRUCT(DigestTold, (), (index, digest, format))
 BOOST_DESCRIBE_STRUCT(GenerationBegun, (), (generation))
 BOOST_DESCRIBE_STRUCT(AskRest, (), (generation, from))
 BOOST_DESCRIBE_STRUCT(Rest, (), (generation, entries, last))
+BOOST_DESCRIBE_STRUCT(Standing, (), (runs, reached, byzantine))
+BOOST_DESCRIBE_STRUCT(AskOffer, (), (attempt, least, current, send))
+BOOST_DESCRIBE_STRUCT(Offer, (), (attempt, index, fingerprint, bytes))
 
 }  // namespace quorate::replica

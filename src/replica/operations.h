@@ -20,6 +20,7 @@ enum class Failure : std::uint8_t {
   timed_out,       // the outcome is unknown: it may have happened or may still happen
   stopping,        // the replica is closed; the outcome is unknown
   unhealthy,       // too few of those who are to vote answer: the change would end the cluster
+  unseconded,      // members may lie, and too few of them were asked for this change; the vote stands
 };
 const char* to_string(Failure failure);
 

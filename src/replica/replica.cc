@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "replica/bft/contexts.h"
+
 namespace quorate::replica {
 
 namespace rl = replicated_log;
@@ -29,6 +31,8 @@ const char* to_string(Failure failure) {
     case Failure::timed_out: return "timed out, outcome unknown";
     case Failure::stopping: return "stopping";
     case Failure::unhealthy: return "too few of those who are to vote answer";
+    case Failure::unseconded:
+      return "this member has voted for the change, which needs f + 1 votes: ask another member for the same";
   }
   return "?";
 }
@@ -43,14 +47,15 @@ Replica::Replica(Config config, Host& host, std::unique_ptr<rl::Protocol> protoc
       changes_(common_, runner_, reads_),
       snapshots_(common_, runner_),
       catching_up_(common_, snapshots_),
-      digests_(common_) {}
+      digests_(common_),
+      guard_(common_, runner_, flushes_, commands_, snapshots_) {}
 
 Replica::Replica(Config config, Host& host, Recovered recovered, storage::EngineHome& home,
                  std::unique_ptr<storage::Engine> live, std::unique_ptr<models::Model> model)
     : Replica(std::move(config), host, nullptr, home, std::move(live), std::move(model)) {
   const Config& set = common_.config;
   Lineage& lineage = common_.lineage;
-  lineage = Lineage(set.protocols, set.settings);
+  lineage = Lineage(set.protocols, set.settings, set.signing);
   auto recorded = recorded_generation(recovered.records, set.protocols, set.protocol);
   if (!recorded) {
     fault_ = std::move(recorded.error());
@@ -58,7 +63,9 @@ Replica::Replica(Config config, Host& host, Recovered recovered, storage::Engine
   }
   const SnapshotMeta state = common_.state.meta();
   const Generation& reached = common_.state.generation();
-  if (reached.number > recorded->number) {
+  const Descriptor* ran = lineage.find(recorded->protocol);
+  const bool needed = ran != nullptr && ran->make_byzantine;  // until the guard lets it leave
+  if (reached.number > recorded->number && !needed) {
     // It went on with the others, and neither wrote nor promised anything there: nothing binds it.
     runner_.replace(lineage.adopt(recovered, reached, state));
   } else {
@@ -77,6 +84,7 @@ std::string Replica::no_such_protocol() const {
 
 void Replica::start(Env& env) {
   if (runner_.protocol() == nullptr) return common_.halt(fault_);
+  guard_.begin(env);
   if (auto entries = common_.lineage.take_unapplied(); !entries.empty()) {
     common_.state.assume(common_.config.settings.initial);  // as the first protocol would have told
     on(env, rl::Committed{std::move(entries)});
@@ -90,7 +98,7 @@ void Replica::start(Env& env) {
 void Replica::receive(Env& env, NodeId from, const Bytes& bytes) {
   if (common_.halted || from.none() || from == common_.config.self) return;
   auto frame = codec::decode<Frame>(bytes);
-  if (!frame) return;
+  if (!frame || !guard_.admits(from, *frame)) return;
   changes_.heard_from(from);
   std::visit(Either{[&](ProtocolFrame& told) { on_frame(env, from, std::move(told)); },
                     [&](Forward& told) { commands_.on_frame(std::move(told)); },
@@ -98,9 +106,13 @@ void Replica::receive(Env& env, NodeId from, const Bytes& bytes) {
                     [&](ForwardReconfigure& told) { changes_.on_frame(env, from, std::move(told)); },
                     [&](const ForwardTransfer& told) { changes_.on_frame(env, from, told); },
                     [&](const ForwardAnswer& told) { changes_.on_frame(told); },
-                    [&](SnapshotChunk& told) {
-                      if (const auto later = snapshots_.on_frame(env, from, std::move(told))) on(env, *later);
+                    [&](SnapshotChunk& told) { on_frame(env, from, std::move(told)); },
+                    [&](const Standing& told) {
+                      guard_.on_frame(env, from, told);
+                      catching_up_.on_frame(env, from, GenerationBegun{told.runs});
                     },
+                    [&](const AskOffer& told) { guard_.lender().on_frame(env, from, told); },
+                    [&](Offer& told) { guard_.borrower().on_frame(env, from, std::move(told)); },
                     [&](const SnapshotAck& told) { snapshots_.on_frame(env, from, told); },
                     [&](const DigestAsk& told) { digests_.on_frame(from, told); },
                     [&](DigestTold& told) { digests_.on_frame(from, std::move(told)); },
@@ -121,11 +133,21 @@ void Replica::on_frame(Env& env, NodeId from, ProtocolFrame&& frame) {
   catching_up_.keep(env, {from, std::move(frame)});
 }
 
+void Replica::on_frame(Env& env, NodeId from, SnapshotChunk&& frame) {
+  if (!common_.wary) {
+    if (const auto later = snapshots_.on_frame(env, from, std::move(frame))) on(env, *later);
+  } else if (auto proven = guard_.borrower().on_frame(env, from, std::move(frame))) {
+    on(env, rl::Restore{*std::move(proven)});
+    guard_.borrower().stop();
+  }
+}
+
 void Replica::timer(Env& env, TimerId id) {
   if (common_.halted) return;
   if (id == Common::tick_timer) return tick(env);
   if (id == model_timer) return ask_model(env);
   if (id == apply_timer) return apply(env);
+  if (guard_.timer(env, id)) return;
   if (const auto own = common_.lineage.inward(id)) runner_.step(env, TimerFired{*own});
 }
 
@@ -141,6 +163,8 @@ void Replica::flushed(Env& env, Index upto) {
 
 void Replica::pump(Env& env) {
   if (common_.halted) return;
+  if (byzantine() && common_.generation_is_over()) generation_over(env);
+  guard_.pump(env);
   snapshots_.pump(env);
   changes_.pump(env);
   commands_.pump(env);
@@ -156,7 +180,9 @@ void Replica::told(Env& env, rl::Event&& event) {
                     [&](const rl::LeaderChanged& told) { on(env, told); },
                     [&](rl::MembershipChanged& told) { on(std::move(told)); },
                     [&](const rl::SendSnapshot& told) { snapshots_.send(env, told); },
-                    [&](const rl::Restore& told) { on(env, told); },
+                    [&](const rl::Restore& told) {
+                      byzantine() ? guard_.protocol_lacks(told.meta.index) : on(env, told);
+                    },
                     [&](const rl::Halt& told) { common_.halt(told.reason); },
                     [&](const rl::Rejoining& told) { on(told); }},
              event);
@@ -197,6 +223,7 @@ void Replica::apply(Env& env) {
 }
 
 void Replica::after_applying(Env& env) {
+  guard_.applied(env);
   digests_.tell_sampled();
   reads_.serve();
   changes_.finish_in_force();
@@ -217,6 +244,7 @@ void Replica::on(Env& env, const rl::LeaderChanged& event) {
   common_.epoch = event.epoch;
   if (!changed) return;
   common_.host.leader_changed(event.leader, event.epoch);
+  if (byzantine()) return;  // its leader orders, and is trusted with nothing else
   if (common_.leads()) {
     digests_.lead(env.now);
     common_.host.set_timer(model_timer, env.now + common_.config.periodic_interval);
@@ -233,6 +261,7 @@ void Replica::on(rl::MembershipChanged&& event) {
   // A snapshot of a cluster that was never changed must name its members too, or no receiver can use it.
   if (event.committed && event.index <= applied()) common_.state.assume(event.membership);
   common_.membership = std::move(event.membership);
+  fill_contexts(common_.membership.members, common_.config.settings.initial);
   common_.membership_index = event.index;
   common_.changing = !event.committed;
   common_.host.membership_changed(common_.membership);
@@ -241,6 +270,8 @@ void Replica::on(rl::MembershipChanged&& event) {
 
 void Replica::on(Env& env, const rl::Restore& event) {
   if (event.meta.index <= applied()) return;  // applied from the log meanwhile
+  guard_.lender().drop_checkpoint();
+  guard_.lender().drop_loans();
   if (!snapshots_.restore(event.meta)) return;
   flushes_.restored();
   common_.committed = std::max(common_.committed, applied());
@@ -266,6 +297,7 @@ void Replica::tick(Env& env) {
   changes_.expire(env);
   if (const auto flaw = snapshots_.tend(env)) {
     common_.host.warn("the state of this node is damaged, and is sent to nobody: " + *flaw);
+    if (byzantine()) return common_.halt("its state is damaged: " + *flaw);  // the others bear that
     if (auto command = model().diverged(common_.config.self))
       propose(env, std::move(*command), [](const Outcome<Bytes>&) {});
   }
@@ -319,13 +351,18 @@ void Replica::read_from(Env& env, Index index, ReadDone done) {
 }
 
 void Replica::reconfigure(Env& env, std::vector<Member> members, Done done, std::vector<Member> base) {
+  if (byzantine())
+    return guard_.motions().reconfigure(env, std::move(members), std::move(base), std::move(done));
   changes_.reconfigure(env, std::move(members), std::move(done), std::move(base));
 }
 
-void Replica::transfer(Env& env, NodeId to, Done done) { changes_.transfer(env, to, std::move(done)); }
+void Replica::transfer(Env& env, NodeId to, Done done) {
+  if (byzantine()) return done(std::unexpected(Failure::invalid));
+  changes_.transfer(env, to, std::move(done));
+}
 
-void Replica::checkpoint(Env&) {
-  if (!common_.halted) flushes_.checkpoint();
+void Replica::checkpoint(Env& env) {
+  if (!common_.halted) byzantine() ? guard_.cut_log_soon(env) : flushes_.checkpoint();
 }
 
 Replica::Status Replica::status() const {
@@ -359,6 +396,7 @@ void Replica::close() {
   commands_.close();
   reads_.close();
   changes_.close();
+  guard_.motions().close();
 }
 
 }  // namespace quorate::replica

@@ -22,6 +22,7 @@
 #include "core/replicated_log.h"
 #include "models/model.h"
 #include "replica/backlog.h"
+#include "replica/bft/guard.h"
 #include "replica/catching_up.h"
 #include "replica/changes.h"
 #include "replica/commands.h"
@@ -153,6 +154,10 @@ class Replica : private Runner::Listener {
   }
   [[nodiscard]] bool rejoining() const { return common_.rejoining; }
   [[nodiscard]] const Generation& generation() const { return common_.lineage.now(); }
+  // Its members may lie. Changes of members and of the protocol must then be asked of f + 1 members, there
+  // are no learners, and leadership is not handed over.
+  [[nodiscard]] bool byzantine() const { return common_.lineage.byzantine(); }
+  [[nodiscard]] std::vector<NodeId> counting() const { return common_.counting(); }   // whose word does
   [[nodiscard]] Index generation_begins() const { return common_.lineage.begins(); }  // behind this entry
   // False while a command is half done. The model answers queries then, but its engine must not be read
   // otherwise, nor flushed.
@@ -176,6 +181,7 @@ class Replica : private Runner::Listener {
   void on(const replicated_log::Rejoining& event);
 
   void on_frame(Env& env, NodeId from, ProtocolFrame&& frame);
+  void on_frame(Env& env, NodeId from, SnapshotChunk&& frame);
   void apply(Env& env);
   void after_applying(Env& env);
   void tick(Env& env);
@@ -200,6 +206,7 @@ class Replica : private Runner::Listener {
   Snapshots snapshots_;
   CatchingUp catching_up_;
   Digests digests_;
+  Guard guard_;
   Backlog backlog_;
 
   std::string fault_;                         // why it can not begin

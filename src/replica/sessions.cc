@@ -40,6 +40,13 @@ bool Session::executed_already(std::uint64_t number) const {
   return after != executed.begin() && number <= std::prev(after)->second;
 }
 
+void Session::bound(std::size_t ranges) {
+  while (executed.size() > ranges) {
+    settled = executed.begin()->second;
+    executed.erase(executed.begin());
+  }
+}
+
 bool Sessions::admit(const Command& command) {
   Session& session = by_node[command.id.origin.value];
   if (command.id.incarnation < session.incarnation) return false;

@@ -19,6 +19,7 @@ struct Session {
   std::map<std::uint64_t, std::uint64_t> executed;  // disjoint ranges first -> last, all above `settled`
 
   [[nodiscard]] bool executed_already(std::uint64_t number) const;
+  void bound(std::size_t ranges);  // settles the oldest numbers until so many ranges are left
 };
 BOOST_DESCRIBE_STRUCT(Session, (), (incarnation, settled, executed))
 

@@ -11,15 +11,24 @@ void Snapshots::send(const Env& env, rl::SendSnapshot wanted) {
   State& state = common_.state;
   if (!state.settled() || state.applied().index < common_.lineage.begins())
     return wanted_.push_back(std::move(wanted));
+  send(env, wanted, pin());
+}
+
+Snapshots::Pinned Snapshots::pin() {
+  State& state = common_.state;
+  return {state.meta(), state.generation().number, state.engine().snapshot()};
+}
+
+void Snapshots::send(const Env& env, const rl::SendSnapshot& wanted, const Pinned& state) {
+  if (senders_.contains(wanted.to) || refused_offers_.contains(wanted.to)) return;
   const Config& config = common_.config;
   const std::uint64_t transfer = (config.incarnation << 24U) + next_transfer_++;
   const SnapshotSender::Pace pace{.chunk_bytes = config.snapshot_chunk_bytes,
                                   .repeat_after = 3 * config.retry_interval,
                                   .repeat_at_least = config.snapshot_timeout / 2,
                                   .queueing = config.retry_interval / 2};
-  auto [it, fresh] =
-      senders_.try_emplace(wanted.to, transfer, wanted.epoch, state.meta(), state.engine().snapshot(), pace,
-                           env.now, &state.model(), state.generation().number);
+  auto [it, fresh] = senders_.try_emplace(wanted.to, transfer, wanted.epoch, state.meta, state.rows, pace,
+                                          env.now, &common_.state.model(), state.generation);
   for (auto& chunk : it->second.fill_window(env.now)) common_.send(wanted.to, chunk);
   common_.arm_tick(env);
 }
@@ -143,6 +152,7 @@ void Snapshots::durable(Env& env, SnapshotMeta meta) {
 // up.
 void Snapshots::offer_log_cut(Env& env) {
   constexpr int patience = 16;
+  if (common_.lineage.byzantine()) available_.reset();  // its log is cut at checkpoints only
   if (!available_ || ((!senders_.empty() || delivered_) && ++held_back_ < patience)) return;
   held_back_ = 0;
   delivered_ = false;

@@ -23,7 +23,16 @@ class Snapshots {
         runner_(runner),
         receiver_(common.state.home(), common.config.snapshot_timeout, &common.state.model()) {}
 
+  struct Pinned {  // a state that later writes do not change
+    SnapshotMeta meta;
+    std::uint64_t generation = 0;
+    std::shared_ptr<const storage::Reader> rows;
+  };
+  [[nodiscard]] Pinned pin();  // the state must be settled
+  [[nodiscard]] SnapshotReceiver& receiver() { return receiver_; }
+
   void send(const Env& env, replicated_log::SendSnapshot wanted);
+  void send(const Env& env, const replicated_log::SendSnapshot& wanted, const Pinned& state);
   void settled(const Env& env);  // the state: what waited for that is sent
   void pump(Env& env);
   // Tells what is wrong with this node's own state, where the sending of it has shown that.

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "core/codec.h"
+#include "replica/bft/contexts.h"
 #include "replica/stored_sessions.h"
 #include "storage/transaction.h"
 
@@ -13,6 +14,8 @@ namespace {
 
 constexpr std::string_view departed_key = "departed";
 constexpr std::string_view generation_row = "generation";
+constexpr std::string_view council_row = "council";
+constexpr std::size_t most_ranges = 4096;    // of the session of a member that may lie
 constexpr std::size_t most_departed = 1024;  // the oldest are forgotten
 constexpr std::string_view session_prefix = "session/";
 // What a member may have missed of a generation's end while all was well; one that missed more gets a state.
@@ -28,6 +31,8 @@ std::string session_key(NodeId node) {
   for (auto digit = key.rbegin(); left != 0; ++digit, left /= 10) *digit = static_cast<char>('0' + left % 10);
   return key;
 }
+
+bool is_signed(const Entry& entry) { return entry.kind == signed_entry || entry.kind == signed_checkpoint; }
 
 }  // namespace
 
@@ -75,6 +80,10 @@ void State::load() {
     departed_ = codec::decode<Departed>(Bytes::adopt(std::move(departed))).value_or(Departed{});
   sessions_ = read_sessions(*live_);
   generation_ = read_generation(*live_);
+  std::string council;
+  council_saved_ = live_->get(storage::Table::system, council_row, council);
+  council_ = codec::decode<Council>(Bytes::adopt(std::move(council))).value_or(Council{});
+  at_checkpoint_ = false;
   successor_ = {};
   recent_.clear();
   recent_bytes_ = 0;
@@ -110,8 +119,9 @@ std::vector<State::Executed> State::apply(models::Pace& pace, NodeId self, std::
   const bool settle_behind = half_done_;  // or a row of long commands would never leave the state settled
   while (!waiting_.empty()) {
     if (!apply_front(pace, self, incarnation)) return {};
+    at_checkpoint_ = waiting_.front().kind == signed_checkpoint;
     drop_front();
-    const bool ended = std::exchange(generation_ended_, false);
+    const bool ended = std::exchange(generation_ended_, false) || at_checkpoint_;
     if (settle_behind || pace.spent() || ended) break;
   }
   if (reached_.index == applied_.index) return {};
@@ -129,7 +139,8 @@ std::expected<std::vector<State::Executed>, std::string> State::apply(std::vecto
 // The oldest entry, from where it was left; true when it is through.
 bool State::apply_front(models::Pace& pace, NodeId self, std::uint64_t incarnation) {
   const Entry& entry = waiting_.front();
-  if (entry.kind == EntryKind::payload && !apply_commands(pace, self, incarnation)) return false;
+  if ((entry.kind == EntryKind::payload || is_signed(entry)) && !apply_commands(pace, self, incarnation))
+    return false;
   reached_.index = entry.index;
   reached_.epoch = entry.epoch;
   if (entry.kind == EntryKind::membership) {
@@ -182,8 +193,8 @@ void State::settle() {
   applied_.index = reached_.index;
   applied_.epoch = reached_.epoch;
   if (std::exchange(members_changed_, false)) applied_.membership = reached_.membership;
-  applied_.rows =
-      1 + sessions_.by_node.size() + (departed_.nodes.empty() ? 0 : 1) + (generation_.number == 0 ? 0 : 1);
+  applied_.rows = 1 + sessions_.by_node.size() + (departed_.nodes.empty() ? 0 : 1) +
+                  (generation_.number == 0 ? 0 : 1) + (council_saved_ ? 1 : 0);
   write_applied(*txn_, applied_);
   model_->committed(applied_.index);
 }
@@ -212,7 +223,9 @@ bool State::apply_commands(models::Pace& pace, NodeId self, std::uint64_t incarn
   auto& [executed, touched, batch, next, begun] = progress_;
   if (!std::exchange(begun, true)) {
     // What does not decode is nothing a replica ever proposed; skipped alike everywhere.
-    batch = codec::decode<CommandBatch>(waiting_.front().payload).value_or(CommandBatch{});
+    const Entry& entry = waiting_.front();
+    batch = is_signed(entry) ? open_signed(entry)
+                             : codec::decode<CommandBatch>(entry.payload).value_or(CommandBatch{});
     next = 0;
   }
   for (; next < batch.commands.size(); ++next) {
@@ -233,12 +246,55 @@ bool State::apply_commands(models::Pace& pace, NodeId self, std::uint64_t incarn
   return true;
 }
 
+// A member speaks for itself alone: a command in another's name could use up that one's numbers.
+CommandBatch State::open_signed(const Entry& entry) {
+  auto& members = reached_.membership.members;
+  if (generation_.number == 0 && !members.empty() && !members.front().context.empty()) {  // of a backup
+    drop_contexts(members);
+    members_changed_ = true;
+  }
+  const auto opened = codec::decode<SignedEntry>(entry.payload);
+  if (!opened) return {};
+  if (!opened->report.empty()) {
+    council_.hear(opened->signer, opened->report, reached_.membership);
+    save_council();
+  }
+  auto batch = codec::decode<CommandBatch>(opened->batch).value_or(CommandBatch{});
+  const auto foreign = [&](const Command& command) { return command.id.origin != opened->signer; };
+  if (batch.commands.empty() || std::ranges::any_of(batch.commands, foreign)) return {};
+  sessions_.by_node[opened->signer.value].bound(most_ranges);
+  if (!batch.successor.none()) batch.successor = opened->signer;
+  return batch;
+}
+
+void State::save_council() {
+  council_saved_ = true;
+  txn_->put(storage::Table::system, council_row, codec::encode(council_));
+}
+
+bool State::may_succeed(const std::vector<Member>& members) const {
+  NodeId before;
+  return !members.empty() && std::ranges::all_of(members, [&](const Member& member) {
+    return std::exchange(before, member.id) < member.id && member.role == Role::voter && !removed(member.id);
+  });
+}
+
 // Not while a change of members is half done: not every protocol can begin with two sets of voters.
 Bytes State::succeed(const Command& command, NodeId successor) {
   const auto asked = codec::decode<Succession>(command.body);
-  const bool counts = asked && asked->ends == generation_.number && !asked->to.empty() &&
-                      !reached_.membership.joint() && reached_.membership.departing.empty();
+  bool counts = asked && asked->ends == generation_.number && !asked->to.empty() &&
+                !reached_.membership.joint() && reached_.membership.departing.empty();
+  if (counts && is_signed(waiting_.front())) {
+    counts = (asked->members.empty() || may_succeed(asked->members)) &&
+             council_.carries(command.id.origin, command.body.view(), reached_.membership);
+    if (counts)
+      council_.adjourn(asked->members.empty() ? reached_.membership : Membership{asked->members, {}, {}});
+    save_council();
+  } else if (counts && !asked->members.empty()) {
+    counts = same_members(asked->members, reached_.membership.members);
+  }
   if (counts) {
+    if (!asked->members.empty()) apply_membership({asked->members, {}, {}});
     generation_ = next_generation(std::move(generation_), *asked, waiting_.front().index);
     successor_ = successor;
     generation_ended_ = true;
@@ -250,9 +306,10 @@ Bytes State::succeed(const Command& command, NodeId successor) {
 std::optional<Bytes> State::execute(const Command& command, models::Pace& pace) {
   pace_ = pace;
   const Entry& entry = waiting_.front();
+  const auto time = is_signed(entry) ? std::optional(council_.time) : std::nullopt;
   auto result = half_done_ ? model_->go_on()
-                           : model_->begin_at({entry.index, entry.epoch, command.id.origin}, command.body,
-                                              *txn_, pace_);
+                           : model_->begin_at({entry.index, entry.epoch, command.id.origin, time},
+                                              command.body, *txn_, pace_);
   pace = pace_;
   half_done_ = !result;
   return result;

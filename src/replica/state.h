@@ -21,6 +21,7 @@
 
 #include "core/entry.h"
 #include "models/model.h"
+#include "replica/bft/council.h"
 #include "replica/generation.h"
 #include "replica/messages.h"
 #include "replica/sessions.h"
@@ -80,6 +81,12 @@ class State {
   // nothing where the first is not.
   [[nodiscard]] std::vector<Entry> recent(Index from, Index to, std::size_t bytes) const;
 
+  // Under Byzantine protocols. apply() ends behind a checkpoint, and take_checkpoint() tells it once.
+  [[nodiscard]] const Council& council() const { return council_; }
+  [[nodiscard]] bool take_checkpoint() { return std::exchange(at_checkpoint_, false); }
+  // Whether a Succession may name these members: voters, sorted, and none that was removed.
+  [[nodiscard]] bool may_succeed(const std::vector<Member>& members) const;
+
   // The staged state replaces the live one.
   [[nodiscard]] std::expected<void, std::string> restore();
 
@@ -116,6 +123,8 @@ class State {
   void apply_membership(Membership next);
   bool apply_front(models::Pace& pace, NodeId self, std::uint64_t incarnation);
   bool apply_commands(models::Pace& pace, NodeId self, std::uint64_t incarnation);
+  CommandBatch open_signed(const Entry& entry);
+  void save_council();
   std::optional<Bytes> execute(const Command& command, models::Pace& pace);
   Bytes succeed(const Command& command, NodeId successor);
   void drop_front();
@@ -135,6 +144,9 @@ class State {
   bool half_done_ = false;
   Departed departed_;
   Sessions sessions_;
+  Council council_;
+  bool council_saved_ = false;  // it has a row
+  bool at_checkpoint_ = false;
   Generation generation_;
   NodeId successor_;
   bool generation_ended_ = false;  // by the entry at hand

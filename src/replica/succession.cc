@@ -9,14 +9,19 @@ void Replica::change_protocol(Env& env, const std::string& protocol, GenerationD
   if (protocol == now.protocol) return done(now);
   const Descriptor* next = common_.lineage.find(protocol);
   if (next == nullptr || next->begin_with == nullptr) return done(std::unexpected(Failure::invalid));
+  if (byzantine()) return guard_.motions().change_protocol(env, protocol, std::move(done));
+  Succession succession{now.number, now.protocol, protocol};
+  if (next->make_byzantine) {
+    succession.members = common_.membership.members;  // with the same contexts at all (bft/contexts.h)
+    if (!common_.state.may_succeed(succession.members)) return done(std::unexpected(Failure::invalid));
+  }
   auto told = [protocol, done = std::move(done)](Outcome<Bytes> outcome) mutable {
     if (!outcome) return done(std::unexpected(outcome.error()));
     auto result = codec::decode<SuccessionResult>(*outcome);
     if (result && (result->done || result->now.protocol == protocol)) return done(std::move(result->now));
     done(std::unexpected(Failure::change_pending));
   };
-  commands_.propose_succession(env, codec::encode(Succession{now.number, now.protocol, protocol}),
-                               std::move(told));
+  commands_.propose_succession(env, codec::encode(succession), std::move(told));
 }
 
 // The state is right behind the entry that ended the generation, or in a later one that another node brought.
@@ -24,6 +29,10 @@ void Replica::generation_over(Env& env) {
   State& state = common_.state;
   if (common_.halted || runner_.busy() || !state.settled()) return;
   const SnapshotMeta begins = state.meta();
+  state.drop_waiting();
+  common_.committed = begins.index;
+  if (std::exchange(apply_due_, false)) common_.host.cancel_timer(apply_timer);
+  if (byzantine() && !guard_.may_leave()) return;
   const bool durable = flushes_.upto() >= begins.index;
   auto rest = catching_up_.take_rest();
   if (durable || (!rest.empty() && rest.back().index != begins.index)) rest.clear();
@@ -32,9 +41,6 @@ void Replica::generation_over(Env& env) {
   // Who comes late is not to lead: there is a leader by now.
   const bool late = durable || !rest.empty();
   const NodeId first = late && state.successor() == common_.config.self ? NodeId() : state.successor();
-  state.drop_waiting();
-  common_.committed = begins.index;
-  if (std::exchange(apply_due_, false)) common_.host.cancel_timer(apply_timer);
   forget_protocol(env);
   runner_.replace(common_.lineage.begin(state.generation(), begins, durable, std::move(rest), first));
   if (runner_.protocol() == nullptr) return common_.halt(no_such_protocol());
@@ -43,6 +49,8 @@ void Replica::generation_over(Env& env) {
   for (const auto& member : begins.membership.members) {
     if (member.id != common_.config.self) common_.send(member.id, GenerationBegun{now.number});
   }
+  guard_.begin(env);
+  if (byzantine()) commands_.send_anew();
   runner_.start(env);
   for (auto& early : catching_up_.take_early()) {
     if (early.frame.generation >= common_.lineage.now().number)

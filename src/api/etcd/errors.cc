@@ -54,6 +54,7 @@ Status status_of(replica::Failure failure) {
     case Failure::timed_out: return fault::timed_out;
     case Failure::stopping: return fault::stopped;
     case Failure::unhealthy: return fault::unhealthy;
+    case Failure::unseconded: return {Code::failed_precondition, replica::to_string(failure)};
   }
   return {Code::internal, "unknown failure"};
 }

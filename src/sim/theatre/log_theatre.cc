@@ -238,6 +238,7 @@ class LogTheatre final : public Staged<rl::Protocol, LogPart> {
 std::unique_ptr<Theatre> make_log_theatre(const Words& words) {
   const auto protocol = registry::find(word(words, 1));
   if (!protocol) throw Usage{protocol.error()};
+  if (!(*protocol)->make) throw Usage{"begin with `simulate " + std::string((*protocol)->name) + "`"};
   return std::make_unique<LogTheatre>(**protocol);
 }
 

@@ -1,0 +1,75 @@
+// All that a replica does otherwise while its protocol is a Byzantine one: it believes no single member.
+// docs/adr/0013-hosts-among-liars.md tells why.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "replica/bft/borrower.h"
+#include "replica/bft/lender.h"
+#include "replica/bft/motions.h"
+#include "replica/bft/standings.h"
+
+namespace quorate::replica {
+
+class Guard {
+ public:
+  Guard(Common& common, Runner& runner, Flushes& flushes, Commands& commands, Snapshots& snapshots)
+      : common_(common),
+        runner_(runner),
+        flushes_(flushes),
+        commands_(commands),
+        standings_(common),
+        lender_(common, snapshots),
+        borrower_(common, snapshots.receiver()),
+        motions_(common, commands, standings_) {}
+
+  void begin(const Env& env);  // a generation, of any protocol
+  void applied(const Env& env);
+  void pump(Env& env);
+  [[nodiscard]] bool timer(const Env& env, TimerId id);  // false: it is not the guard's
+
+  // False for a frame that asks this node to take its sender's word.
+  [[nodiscard]] bool admits(NodeId from, const Frame& frame) const;
+  void on_frame(const Env& env, NodeId from, const Standing& frame);
+  void protocol_lacks(Index state) { lacked_ = state; }
+  void cut_log_soon(Env& env);
+  // The generation is over. Its log holds the protocol's own entries, which the next one could not replay.
+  [[nodiscard]] bool may_leave() const {
+    return flushes_.upto() >= common_.state.applied().index && standings_.may_leave();
+  }
+
+  [[nodiscard]] Lender& lender() { return lender_; }
+  [[nodiscard]] Borrower& borrower() { return borrower_; }
+  [[nodiscard]] Motions& motions() { return motions_; }
+
+ private:
+  static constexpr TimerId watch_timer{(3ULL << 62U) + 4};
+  static constexpr TimerId clock_timer{(3ULL << 62U) + 6};
+
+  void watch(const Env& env);
+  void report_keys();
+  void begin_round(const Env& env);
+  void read_clock(const Env& env);
+  void tell_checkpoints(Env& env);
+
+  Common& common_;
+  Runner& runner_;
+  Flushes& flushes_;
+  Commands& commands_;
+  Standings standings_;
+  Lender lender_;
+  Borrower borrower_;
+  Motions motions_;
+
+  std::vector<SnapshotMeta> checkpoints_;  // that the protocol has not heard of
+  Index lacked_;                           // the protocol waits for a state that is this far
+  unsigned behind_ = 0;                    // looks in a row at which others had ended the generation
+  bool end_told_ = false;
+  Index keys_reported_at_;
+  std::uint64_t round_ = 0;  // of the council's clock
+  Instant round_began_;
+  bool reading_ = false;  // is under way
+};
+
+}  // namespace quorate::replica

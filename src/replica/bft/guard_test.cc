@@ -1,0 +1,340 @@
+// Whole replicas under Byzantine protocols. Node 1 leads first, and is the traitor where there is one.
+// QUORATE_SEEDS=N makes more of the random runs.
+#include <cstdlib>
+
+#include "registry/registry.h"
+#include "registry/standalone.h"
+#include "replica/test_cluster.h"
+
+namespace quorate::replica::testing {
+namespace {
+
+namespace bl = byzantine_log;
+using ::testing::Contains;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+class CheapKeys final : public Keyring {
+ public:
+  explicit CheapKeys(NodeId self) : self_(self) {}
+  [[nodiscard]] std::vector<NodeId> held() const override { return {self_}; }
+  [[nodiscard]] Bytes sign(NodeId as, std::string_view text) const override {
+    return as == self_ ? mark(as, text) : Bytes();
+  }
+  [[nodiscard]] bool verify(NodeId by, std::string_view text, const Bytes& signature) const override {
+    return signature == mark(by, text);
+  }
+
+ private:
+  static Bytes mark(NodeId by, std::string_view text) {
+    return Bytes::adopt(std::to_string(std::hash<std::string_view>()(text) + by.value));
+  }
+  NodeId self_;
+};
+
+// Words in a row, and the time that it was told last.
+class Diary final : public models::Model {
+ public:
+  void open(storage::Engine& state) override { engine_ = &state; }
+  Bytes apply(const Bytes& command, storage::Transaction& txn) override {
+    if (!command.empty()) txn.put(storage::Table(1), "text", digest().str() + command.str());
+    return {};
+  }
+  std::optional<Bytes> begin_at(const models::Place& place, const Bytes& command, storage::Transaction& txn,
+                                models::Pace& pace) override {
+    time = place.agreed_time.value_or(time);
+    return begin(command, txn, pace);
+  }
+  void committed(Index /*index*/) override {}
+  std::optional<Bytes> periodic(const models::ClockReading& /*now*/) override { return Bytes(); }
+  Bytes query(const Bytes& /*request*/) override { return digest(); }
+  [[nodiscard]] Bytes digest() const override {
+    std::string text;
+    (void)engine_->get(storage::Table(1), "text", text);
+    return Bytes::adopt(std::move(text));
+  }
+
+  Duration time{};
+
+ private:
+  storage::Engine* engine_ = nullptr;
+};
+
+struct Keyspace : Replicas {
+  explicit Keyspace(const std::string& protocol, bool liar = false, std::uint64_t its_seed = 0)
+      : Replicas(
+            4, [protocol, liar](Config& config) { set_up(config, protocol, liar); }, std::make_unique<Diary>,
+            its_seed) {
+    steps_a_command = 7;
+  }
+
+  static void set_up(Config& config, const std::string& protocol, bool liar) {
+    config.protocol = protocol;
+    config.snapshot_chunk_bytes = 64;
+    config.settings.keep_entries = 16;
+    config.signing = {std::make_shared<CheapKeys>(config.self), Bytes::literal("test"), {}};
+    for (auto& member : config.settings.initial.members)
+      member.context = Bytes::adopt("as node " + to_string(config.self) + " reaches it");
+    if (!config.settings.initial.votes(config.self))
+      config.signing.sponsors = std::exchange(config.settings.initial, {}).voters();
+    for (Descriptor each : registry::served()) {
+      if (each.make_byzantine) {
+        each.make_byzantine = [each, liar](bl::Settings settings, Recovered recovered) {
+          settings.options["state_interval"] = "32";
+          const bool lies = liar && settings.self == NodeId(1) && !recovered.snapshot;
+          const auto& traitor = std::get<bl::Factory>(registry::find_standalone(each.name)->make_traitor);
+          return (lies ? traitor : each.make_byzantine)(settings, std::move(recovered));
+        };
+      }
+      config.protocols.push_back(std::move(each));
+    }
+  }
+
+  Replica& at(std::size_t i) { return *(*this)[i].replica; }
+  void toggle(std::size_t asked, std::uint64_t id) {  // adds that member, or removes it
+    const auto base = at(asked).status().membership.members;
+    auto members = base;
+    if (std::erase_if(members, [&](const auto& member) { return member.id.value == id; }) == 0)
+      members.push_back({NodeId(id), Role::voter, Bytes::literal("there")});
+    at(asked).reconfigure((*this)[asked].env, members,
+                          [this](const Outcome<Bytes>& outcome) {
+                            changes.emplace_back(outcome ? "done" : to_string(outcome.error()));
+                          },
+                          base);
+  }
+  void traitor_signs(const SignedEntry& entry) {
+    at(0).protocol().step((*this)[0].env, Ask<rl::Request>{rl::Propose{1U << 30U, {codec::encode(entry)}}});
+  }
+  void traitor_says(const Frame& frame) {
+    for (std::uint64_t to = 2; to <= size(); ++to) deliver(NodeId(1), NodeId(to), codec::encode(frame));
+  }
+  // All that a trusting replica would believe.
+  void traitor_tries_everything() {
+    const auto status = at(0).status();
+    const std::uint64_t now = status.generation.number;
+    const Command forged{{NodeId(2), 1000, 1}, 0, Bytes::literal("forged forged ")};
+    const Bytes batch = codec::encode(CommandBatch{{forged}});
+    traitor_signs({NodeId(1), {}, batch});
+    traitor_signs({NodeId(2), {}, batch});
+    traitor_says(Forward{{forged}});
+    traitor_says(Standing{now + 1, now + 1, false});
+    traitor_says(GenerationBegun{now + 1});
+    traitor_says(Rest{now, {{Epoch(1), status.committed.next(), EntryKind::payload, batch}}, true});
+    const AppliedPoint far{status.committed + 1000, Epoch(1), status.membership};
+    traitor_says(SnapshotChunk{1,
+                               {},
+                               {far.index, far.epoch, {}, {}},
+                               0,
+                               {{0, Bytes::copy(applied_key), codec::encode(far)}},
+                               true,
+                               0,
+                               now + 1});
+  }
+  static void forge_rows(Bytes& bytes) {
+    auto frame = codec::decode<Frame>(bytes).value();
+    auto* chunk = std::get_if<SnapshotChunk>(&frame);
+    if (chunk == nullptr) return;
+    for (auto& row : chunk->rows) {
+      if (row.table == 1) row.value = Bytes::adopt("X" + row.value.str().substr(1));
+    }
+    bytes = codec::encode(frame);
+  }
+};
+
+struct AmongLiars : ::testing::TestWithParam<std::string> {};
+INSTANTIATE_TEST_SUITE_P(Both, AmongLiars, ::testing::Values("pbft", "hotstuff"),
+                         [](const auto& each) { return each.param; });
+
+TEST_P(AmongLiars, NothingIsLostWhenAllCrash) {
+  Keyspace cluster(GetParam());
+  cluster.pass(1s);
+  EXPECT_EQ(cluster.failed, 0);
+  for (std::size_t i = 0; i < 4; ++i) cluster[i].crash();
+  for (std::size_t i = 0; i < 4; ++i) cluster.restart(i);
+  const auto before = cluster.acknowledged.size();
+  cluster.pass(1s);
+  cluster.expect_whole();
+  EXPECT_GT(cluster.acknowledged.size(), before + 100);
+}
+
+TEST_P(AmongLiars, NoSingleMemberIsBelieved) {
+  Keyspace cluster(GetParam());
+  cluster[0].judged = false;
+  cluster.change(0, "raft");
+  for (int again = 0; again < 20; ++again) {
+    cluster.pass(80ms);
+    cluster.pass(40ms, false);
+    cluster.traitor_tries_everything();
+  }
+  cluster.toggle(0, 2);
+  cluster.expect_whole();
+  EXPECT_EQ(cluster.failed, 0);
+  EXPECT_EQ(cluster.at(1).generation().number, 0U);
+}
+
+TEST_P(AmongLiars, ForgedRowsUnderATrueOfferAreRefused) {
+  Keyspace cluster(GetParam());
+  cluster.passes = [](NodeId from, NodeId, Bytes& frame) {
+    if (from == NodeId(1)) Keyspace::forge_rows(frame);
+    return true;
+  };
+  cluster[3].crash();
+  cluster.pass(4s);
+  cluster.restart(3);
+  cluster.pass(2s);
+  cluster.expect_whole();
+  EXPECT_THAT(cluster[3].warnings, Contains(HasSubstr("node 1 sent another state than it offered")));
+}
+
+TEST_P(AmongLiars, AStateThatOneMemberOffersIsNotTakenAndStopsThatMember) {
+  Keyspace cluster(GetParam());
+  cluster[3].crash();
+  cluster.pass(4s);
+  cluster[0].judged = false;
+  cluster.at(0).engine().put(storage::Table(2), "beside", Bytes::literal("the digest"));
+  cluster.pass(1s);
+  cluster.restart(3);
+  cluster.expect_whole();
+  std::string value;
+  EXPECT_FALSE(cluster.at(3).engine().get(storage::Table(2), "beside", value));
+  cluster.at(0).engine().put(storage::Table(1), "text", Bytes::literal("damaged"));
+  cluster.pass(3s);
+  EXPECT_THAT(cluster[0].halted, HasSubstr("differs from that of most members"));
+}
+
+TEST_P(AmongLiars, TimeIsThatOfHonestClocks) {
+  for (const Duration lie : {Duration(0s), Duration(1h)}) {
+    Keyspace cluster(GetParam());
+    const auto time = [&] { return dynamic_cast<Diary&>(cluster.at(1).model()).time; };
+    cluster.pass(1s, false);
+    const Duration before = time();
+    for (int again = 0; again < 40; ++again) {
+      for (std::uint64_t round = 0; round < 20; ++round)
+        cluster.traitor_signs({NodeId(1), {Reading{round, lie}, {}}, {}});
+      cluster.pass(100ms, false);
+    }
+    EXPECT_LE(time() - before, 4250ms);
+    EXPECT_GE(time() - before, 3s);
+  }
+}
+
+TEST_P(AmongLiars, AChangeTakesTwoVotes) {
+  Keyspace cluster("raft");
+  cluster.pass(1s);
+  cluster.change(1, GetParam());
+  cluster.pass(500ms);
+  cluster.change(1, "zab");
+  cluster.pass(3s, false);
+  cluster.change(2, "zab");
+  cluster.pass(1s);
+  cluster.expect_whole();
+  EXPECT_THAT(cluster.changes, ElementsAre("1 " + GetParam(), HasSubstr("needs f + 1 votes"), "2 zab"));
+  EXPECT_EQ(cluster.failed, 0);
+}
+
+TEST_P(AmongLiars, FourGrowToSevenAndBearTwoFaults) {
+  Keyspace cluster(GetParam());
+  cluster.steps_a_command = 23;
+  for (std::uint64_t id = 5; id <= 7; ++id) {
+    cluster.pass(2s);
+    cluster.toggle(1, id);
+    cluster.toggle(2, id);
+    cluster.add();
+  }
+  cluster.expect_whole();
+  for (const std::size_t i : {0U, 4U}) {
+    cluster[i].crash();
+    cluster[i].judged = false;
+  }
+  cluster.pass(3s);
+  for (const std::size_t i : {1U, 5U, 6U}) cluster.toggle(i, 1);
+  cluster.expect_whole();
+  EXPECT_EQ(cluster.changes, std::vector<std::string>(9, "done"));
+  EXPECT_TRUE(cluster.at(6).removed(NodeId(1)));
+  cluster.toggle(1, 1);
+  EXPECT_EQ(cluster.changes.back(), to_string(Failure::invalid));
+}
+
+// Node 2 alone sees the end of the generation, and node 1 falls silent for good.
+TEST_P(AmongLiars, TheFirstToEndAGenerationStaysForTheOthers) {
+  for (Duration delay = 2ms; delay < 30ms; delay += 2ms) {
+    Keyspace cluster(GetParam());
+    cluster.pass(100ms, false);
+    const std::string next = GetParam() == "pbft" ? "hotstuff" : "pbft";
+    cluster.change(1, next);
+    cluster.change(2, next);
+    cluster.pass(delay, false);
+    cluster.passes = [](NodeId, NodeId to, Bytes&) { return to.value <= 2; };
+    cluster.pass(50ms, false);
+    cluster[0].crash();
+    cluster.passes = nullptr;
+    cluster.pass(3s, false);
+    for (std::size_t i = 1; i < 4; ++i) EXPECT_EQ(cluster.at(i).generation().number, 1U) << delay.count();
+  }
+}
+
+TEST_P(AmongLiars, AMemberThatWasAwayComesBackThroughAnyChanges) {
+  for (const auto& path : std::vector<std::vector<std::string>>{
+           {GetParam(), "raft"}, {GetParam(), "raft", GetParam()}, {"raft", GetParam()}}) {
+    Keyspace cluster(path.front());
+    cluster.pass(1s);
+    cluster[3].crash();
+    for (const auto& next : std::span(path).subspan(1)) {
+      cluster.change(1, next);
+      cluster.change(2, next);
+      cluster.pass(2s);
+    }
+    cluster.restart(3);
+    cluster.pass(3s);
+    cluster[0].crash();  // now it is needed
+    cluster[0].judged = false;
+    cluster.acknowledged.clear();
+    cluster.pass(1500ms);
+    cluster.expect_whole();
+    EXPECT_EQ(cluster.at(3).generation().number, path.size() - 1);
+  }
+}
+
+void disturb(Keyspace& cluster, Rng& rng) {
+  const std::size_t i = rng.between(1, 3);
+  if (!cluster[i].replica) return cluster.restart(i);
+  if (rng.chance(0.25)) return cluster[i].crash();
+  if (rng.chance(0.4)) return cluster.traitor_tries_everything();
+  if (rng.chance(0.5)) cluster.change(i, rng.chance(0.5) ? "pbft" : "hotstuff");
+}
+
+TEST_P(AmongLiars, RandomRunsWithATraitorCrashesLossesAndChanges) {
+  const char* seeds = std::getenv("QUORATE_SEEDS");
+  for (std::uint64_t seed = 1; seed <= (seeds == nullptr ? 10 : std::stoull(seeds)) && !HasFailure();
+       ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    Rng rng(seed);
+    Keyspace cluster(GetParam(), rng.chance(0.5), seed);
+    cluster[0].judged = false;
+    double loss = 0;
+    cluster.passes = [&](NodeId from, NodeId, Bytes& frame) {
+      if (from == NodeId(1)) Keyspace::forge_rows(frame);
+      return !rng.chance(loss);
+    };
+    for (int again = 0; again < 40; ++again) {
+      loss = rng.chance(0.3) ? rng.unit() / 2 : 0;
+      disturb(cluster, rng);
+      cluster.pass(rng.between(Duration(1ms), Duration(rng.chance(0.5) ? 30ms : 600ms)));
+    }
+    loss = 0;
+    if (rng.chance(0.5)) cluster[0].crash();
+    for (std::size_t i = 1; i < 4; ++i) {
+      if (!cluster[i].replica) cluster.restart(i);
+    }
+    cluster.pass(20s, false);
+    const auto before = cluster.acknowledged.size();
+    cluster.pass(1500ms);
+    cluster.expect_whole();
+    EXPECT_GT(cluster.acknowledged.size(), before + 100) << cluster.at(1).protocol().describe() << '\n'
+                                                         << cluster.at(2).protocol().describe() << '\n'
+                                                         << cluster.at(3).protocol().describe();
+  }
+}
+
+}  // namespace
+}  // namespace quorate::replica::testing

@@ -1,0 +1,63 @@
+// Which generation each member says it is in, and what follows from that where members may lie.
+#pragma once
+
+#include <map>
+
+#include "quorum/quorum.h"
+#include "replica/common.h"
+
+namespace quorate::replica {
+
+class Standings {
+ public:
+  explicit Standings(Common& common) : common_(common) {}
+
+  void tell(NodeId to) {
+    common_.send(to, Standing{now(), common_.state.generation().number, common_.lineage.byzantine()});
+  }
+  void tell_all() {
+    for (const NodeId to : common_.counting()) {
+      if (to != common_.config.self) tell(to);
+    }
+  }
+  void hear(Instant at, NodeId from, const Standing& standing) { told_[from] = {standing, at}; }
+  void expire(Instant at) {
+    std::erase_if(told_,
+                  [&](const auto& told) { return at - told.second.at > 2 * common_.config.answer_timeout; });
+  }
+
+  [[nodiscard]] bool answers(NodeId node) const { return told_.contains(node); }
+  // This node's generation has ended at an honest member.
+  [[nodiscard]] bool ended() const {
+    return common_.one_honest([this](NodeId voter) { return of(voter).reached > now(); });
+  }
+  // The keyspace runs a protocol by now whose members trust each other.
+  [[nodiscard]] bool trust_is_back() const {
+    return common_.one_honest(
+        [this](NodeId voter) { return of(voter).runs > now() && !of(voter).byzantine; });
+  }
+  // A node that leaves a generation stops its protocol. By then f + 1 honest members must have the state at
+  // its end, or the others could neither commit that end nor believe the state.
+  [[nodiscard]] bool may_leave() const {
+    if (!common_.membership.votes(common_.config.self)) return true;
+    const std::size_t there = 1 + common_.counted([this](NodeId voter) { return of(voter).reached > now(); });
+    return there >= quorum::byzantine_quorum(common_.counting().size()) ||
+           common_.one_honest([this](NodeId voter) { return of(voter).runs > now(); });
+  }
+
+ private:
+  struct Told {
+    Standing standing;
+    Instant at;
+  };
+  [[nodiscard]] std::uint64_t now() const { return common_.lineage.now().number; }
+  [[nodiscard]] Standing of(NodeId voter) const {
+    const auto told = told_.find(voter);
+    return told == told_.end() ? Standing() : told->second.standing;
+  }
+
+  Common& common_;
+  std::map<NodeId, Told> told_;
+};
+
+}  // namespace quorate::replica
