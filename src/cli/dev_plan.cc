@@ -19,6 +19,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "registry/registry.h"
+
 namespace quorate::cli {
 namespace {
 
@@ -170,7 +172,9 @@ std::expected<DevPlan, std::string> make_plan(const DevOptions& options) {
     plan->tls = options.tls;
     plan->protocol = options.protocol.empty() ? "raft" : options.protocol;
     if (!options.model.empty()) plan->model = options.model;
-    plan->nodes.resize(options.nodes == 0 ? 3 : options.nodes);
+    const auto protocol = registry::find(plan->protocol);
+    if (!protocol) return std::unexpected(protocol.error());
+    plan->nodes.resize(options.nodes == 0 ? (*protocol)->nodes_for(1) : options.nodes);
   }
   Ports ports;
   for (std::size_t i = 0; i < plan->nodes.size(); ++i) {

@@ -16,6 +16,7 @@ namespace {
 constexpr ClientVerb server_verbs[] = {
     {"dev", "a local cluster to try things with", &dev},
     {"serve", "one node of a cluster", &serve},
+    {"key", "a node's public key", &node_key},
 };
 constexpr ClientVerb other_verbs[] = {
     {"sim", "run a protocol through simulated faults, and judge it", &sim},

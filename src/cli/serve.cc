@@ -152,7 +152,7 @@ class Serve {
 
   std::expected<server::Config, std::string> configure() {
     std::vector<std::string> protocols;
-    for (const auto& protocol : registry::all()) protocols.emplace_back(protocol.name);
+    for (const auto& protocol : registry::served()) protocols.emplace_back(protocol.name);
     if (!file_.empty()) return from_file(protocols);
     if (!as_etcd_ && etcd_.first_given().empty()) {
       return std::unexpected(

@@ -14,7 +14,7 @@ namespace {
 
 std::vector<std::string> known_protocols() {
   std::vector<std::string> names;
-  for (const auto& protocol : registry::all()) names.emplace_back(protocol.name);
+  for (const auto& protocol : registry::served()) names.emplace_back(protocol.name);
   return names;
 }
 

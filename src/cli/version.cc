@@ -28,7 +28,7 @@ constexpr const char* compiler = "g++ " __VERSION__;
 
 std::string names(const char* quote) {
   std::string out;
-  for (const auto& protocol : registry::all()) {
+  for (const auto& protocol : registry::served()) {
     out += fmt::format("{}{}{}{}", out.empty() ? "" : ", ", quote, protocol.name, quote);
   }
   return out;

@@ -23,24 +23,27 @@ std::string render(const Identity& identity) {
       << "incarnation " << identity.incarnation << '\n'
       << "token " << identity.token << '\n';
   if (identity.removed) out << "removed\n";
-  for (const auto& [id, info] : identity.initial) {
-    out << "member " << id.value << ' ' << std::quoted(info.name);
-    for (const auto& url : info.peer_urls) out << ' ' << url;
-    out << '\n';
+  for (const auto* nodes : {&identity.initial, &identity.sponsors}) {
+    for (const auto& [id, info] : *nodes) {
+      out << (nodes == &identity.initial ? "member " : "sponsor ") << id.value << ' '
+          << std::quoted(info.name);
+      for (const auto& url : info.peer_urls) out << ' ' << url;
+      out << '\n';
+    }
   }
   for (const NodeId id : identity.observers) out << "observer " << id.value << '\n';
   out << "end\n";
   return out.str();
 }
 
-bool parse_member(std::istringstream& words, Identity& identity) {
+bool parse_member(std::istringstream& words, std::map<NodeId, NodeInfo>& nodes) {
   std::uint64_t id = 0;
   std::string name;
   if (!(words >> id >> std::quoted(name)) || id == 0) return false;
   NodeInfo info;
   info.name = std::move(name);
   for (std::string url; words >> url;) info.peer_urls.push_back(url);
-  identity.initial[NodeId(id)] = std::move(info);
+  nodes[NodeId(id)] = std::move(info);
   return true;
 }
 
@@ -67,7 +70,9 @@ std::optional<Identity> parse(const std::string& text) {
     } else if (key == "removed") {
       identity.removed = true;
     } else if (key == "member") {
-      good = parse_member(words, identity);
+      good = parse_member(words, identity.initial);
+    } else if (key == "sponsor") {
+      good = parse_member(words, identity.sponsors);
     } else if (key == "observer") {
       NodeId id;
       good = static_cast<bool>(words >> id.value);

@@ -32,6 +32,8 @@ struct Identity {
   // only until the log says more, and must not change before it does: hence they are kept here.
   std::map<NodeId, NodeInfo> initial;
   std::set<NodeId> observers;  // of them: they get everything, and have no vote
+  // Of a node that joined a Byzantine keyspace: the members of then, and their peer URLs.
+  std::map<NodeId, NodeInfo> sponsors = {};
   friend bool operator==(const Identity&, const Identity&) = default;
 };
 

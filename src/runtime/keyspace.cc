@@ -181,6 +181,7 @@ void Keyspace::flush_later(Index upto) {
 }
 
 void Keyspace::tend() {
+  if (const auto broken = replica_->check_invariants()) return halt("an invariant is broken: " + *broken);
   if (flush_due_ && !replica_->settled()) return;
   if (const auto upto = flush_due_) return flush_state(*upto);
   flush_waits_ = false;
@@ -196,9 +197,11 @@ void Keyspace::halt(const std::string& reason) { node_.halt("keyspace '" + confi
 void Keyspace::warn(const std::string& what) { spdlog::warn("keyspace {}: {}", config_.name, what); }
 
 void Keyspace::leader_changed(NodeId leader, Epoch epoch) {
+  const bool in_turn = byzantine() && !leader_.none() && !leader.none();  // many times a second, by design
   leader_ = leader;
   epoch_ = epoch;
   if (leader_observer_) leader_observer_();
+  if (in_turn) return;
   if (leader.none()) {
     spdlog::info("keyspace {}: no leader, epoch {}", config_.name, epoch.value);
     return;
@@ -211,6 +214,9 @@ void Keyspace::generation_changed(const replica::Generation& generation) {
   spdlog::info("keyspace {}: the protocol is {} from here on, generation {}", config_.name,
                generation.protocol, generation.number);
 }
+
+std::string Keyspace::key_of(NodeId member) const { return node_.key_of(member); }
+void Keyspace::key_agreed(NodeId member, const std::string& key) { node_.keep_key(member, key); }
 
 void Keyspace::membership_changed(const Membership& membership) {
   const Member* self = membership.find(config_.settings.self);

@@ -37,7 +37,7 @@ struct KeyspaceConfig {
   replica::Config replica;            // self and incarnation likewise
   storage::RocksConfig storage;
   std::optional<Descriptor> runs;  // the protocol, whole: as in *registry::find("raft")
-  // Those that it may be changed to while it runs: registry::all(). Its data may be of any of them by now.
+  // Those that it may be changed to while it runs: registry::served(). Its data may be of any of them by now.
   std::span<const Descriptor> may_run;
   bool at_first = false;  // the configured one counts for new data only: other data goes on under its own
 
@@ -75,6 +75,8 @@ class Keyspace final : private replica::Host {
   // As last told by the protocol; cheaper than status().
   [[nodiscard]] NodeId leader() const { return leader_; }
   [[nodiscard]] Epoch epoch() const { return epoch_; }
+  [[nodiscard]] bool byzantine() const { return replica_->byzantine(); }  // see replica::Replica
+  [[nodiscard]] std::vector<NodeId> counting() const { return replica_->counting(); }
   [[nodiscard]] bool learner() const { return learner_; }
   [[nodiscard]] bool removed(NodeId node) const { return replica_->removed(node); }
   [[nodiscard]] bool once_removed(NodeId node) const { return replica_->once_removed(node); }
@@ -111,6 +113,8 @@ class Keyspace final : private replica::Host {
   void leader_changed(NodeId leader, Epoch epoch) override;
   void membership_changed(const Membership& membership) override;
   void generation_changed(const replica::Generation& generation) override;
+  [[nodiscard]] std::string key_of(NodeId member) const override;
+  void key_agreed(NodeId member, const std::string& key) override;
 
   Node& node_;
   KeyspaceConfig config_;

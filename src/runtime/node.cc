@@ -106,11 +106,16 @@ std::expected<std::unique_ptr<Node>, std::string> Node::open(boost::asio::io_con
     }
     config.identity.initial = kept->initial;
     config.identity.observers = kept->observers;
+    config.identity.sponsors = kept->sponsors;
   }
   auto identity = directory.begin(std::move(config.identity));
   if (!identity) return std::unexpected(identity.error());
   config.identity = std::move(*identity);
+  auto keys = Keys::open(directory.path(), config.identity.node);
+  if (!keys) return std::unexpected(keys.error());
+  config.links.key = (*keys)->own();
   std::unique_ptr<Node> node(new Node(context, std::move(directory), std::move(config)));
+  node->keys_ = *std::move(keys);
   if (auto recovered = node->recover(); !recovered) return std::unexpected(recovered.error());
   return node;
 }
@@ -220,6 +225,9 @@ std::expected<void, std::string> Node::add_keyspace(KeyspaceConfig config, Recov
   config.settings.initial = first_membership(config_.identity);
   config.replica.self = config_.identity.node;
   config.replica.incarnation = config_.identity.incarnation;
+  config.replica.signing = {keys_, Bytes::adopt(to_string(cluster()) + "/" + name), {}};
+  for (const auto& [sponsor, info] : config_.identity.sponsors)
+    config.replica.signing.sponsors.push_back(sponsor);
   spdlog::info("keyspace {}: {} entries in the log{}", name, recovered.log.size(),
                recovered.snapshot ? " behind a snapshot at " + to_string(recovered.snapshot->index) : "");
   memberships_[id] = config.settings.initial;

@@ -31,6 +31,7 @@
 #include "net/address.h"
 #include "net/peers.h"
 #include "runtime/identity.h"
+#include "runtime/keys.h"
 #include "runtime/keyspace.h"
 #include "runtime/log_writer.h"
 #include "runtime/timers.h"
@@ -42,6 +43,7 @@ namespace quorate::runtime {
 //
 //   identity   who the node is            log/       the write-ahead log of all keyspaces
 //   LOCK       held by the process        state/     one directory per keyspace
+//   node.key, member.keys: see keys.h
 class DataDirectory {
  public:
   static std::expected<DataDirectory, std::string> open(const std::string& path);
@@ -134,6 +136,8 @@ class Node final : private net::PeersHandler {
   void compact_state(storage::Engine& engine, std::function<void(storage::IoResult<void>)> done);
   void halt(const std::string& reason);
   void membership_changed(KeyspaceId keyspace, const Membership& membership);
+  [[nodiscard]] std::string key_of(NodeId member) const { return keys_->of(member); }
+  void keep_key(NodeId member, const std::string& key);
   // The ids that other keyspaces have for whom one reaches there, but for those that this one used up.
   [[nodiscard]] std::vector<NodeId> known_at(const std::vector<std::string>& peer_urls,
                                              const Keyspace& keyspace) const;
@@ -156,6 +160,9 @@ class Node final : private net::PeersHandler {
   [[nodiscard]] net::Hosted hosted() const override;
   [[nodiscard]] std::optional<std::string> misfit(NodeId peer, const net::Hosted& theirs) const override;
   void met(NodeId peer, const net::Hosted& theirs) override;
+  // node_keys.cc
+  [[nodiscard]] std::optional<std::string> wrong_key(NodeId peer, const std::string& key,
+                                                     bool dialled) override;
   // repair.cc
   [[nodiscard]] std::expected<void, std::string> check_that_the_log_is_there() const;
   std::expected<void, std::string> begin_log_anew(const storage::WalConfig& log, const std::string& damage,
@@ -186,6 +193,8 @@ class Node final : private net::PeersHandler {
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
   DataDirectory directory_;
   NodeConfig config_;
+  std::shared_ptr<Keys> keys_;
+  bool links_unchecked_ = false;  // members or their keys have changed since
   net::Peers peers_;
   Timers timers_;
   std::unique_ptr<storage::Disk> log_disk_;
@@ -198,7 +207,8 @@ class Node final : private net::PeersHandler {
   KeyspaceId stranger_;  // holds the log and is not of this node: told once
   std::optional<std::string> halted_;
   bool stopping_ = false;
-  std::set<KeyspaceId> left_;  // they removed this node
+  std::set<KeyspaceId> left_;                           // they removed this node
+  std::map<KeyspaceId, std::set<NodeId>> say_removed_;  // members that may lie
   bool removed_ = false;
   std::move_only_function<void()> on_removed_;
   bool busy_ = false;  // a keyspace has more to do without waiting

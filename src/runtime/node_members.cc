@@ -4,12 +4,14 @@
 #include <spdlog/spdlog.h>
 
 #include "core/codec.h"
+#include "quorum/quorum.h"
 #include "runtime/node.h"
 
 namespace quorate::runtime {
 
 void Node::membership_changed(KeyspaceId keyspace, const Membership& membership) {
   memberships_[keyspace] = membership;
+  links_unchecked_ = true;
   update_peers();
 }
 
@@ -30,6 +32,9 @@ void Node::update_peers() {
     if (left_.contains(keyspace)) continue;
     for (const auto& member : membership.members) add(member);
     for (const auto& member : membership.departing) add(member);
+    if (!membership.members.empty()) continue;
+    for (const auto& [sponsor, info] : config_.identity.sponsors)
+      add({sponsor, Role::voter, codec::encode(info)});
   }
   for (auto& [id, urls] : peers) {
     const auto configured = config_.addresses.find(id);
@@ -42,6 +47,8 @@ void Node::update_peers() {
 }
 
 void Node::received(NodeId from, KeyspaceId keyspace, Bytes frame) {
+  if (std::exchange(links_unchecked_, false) && peers_.check_keys())
+    return;  // it may have come by a closed one
   if (const auto found = keyspaces_.find(keyspace); found != keyspaces_.end())
     found->second->receive(from, frame);
 }
@@ -77,6 +84,11 @@ std::vector<NodeId> Node::known_at(const std::vector<std::string>& peer_urls,
         known.push_back(member.id);
     }
   }
+  if (keyspace.byzantine()) {  // f + 1 members must choose the same
+    std::string name = to_string(cluster()) + " " + std::to_string(keyspace.generation().number);
+    for (const auto& url : peer_urls) name += " " + url;
+    known.emplace_back(keyspace_id(name).value >> 1U);  // TOML's numbers have a sign
+  }
   return known;
 }
 
@@ -89,7 +101,17 @@ std::vector<KeyspaceId> Node::removed_from(NodeId node) const {
 }
 
 void Node::told_removed(NodeId by, const std::vector<KeyspaceId>& from) {
-  for (const auto id : from) left(id, "node " + to_string(by) + " says so");
+  for (const auto id : from) {
+    if (const auto keyspace = keyspaces_.find(id);
+        keyspace != keyspaces_.end() && keyspace->second->byzantine()) {
+      const auto counting = keyspace->second->counting();
+      auto& say = say_removed_[id];
+      say.insert(by);
+      std::erase_if(say, [&](NodeId node) { return std::ranges::count(counting, node) == 0; });
+      if (say.size() <= quorum::byzantine_faults(counting.size())) continue;
+    }
+    left(id, "node " + to_string(by) + " says so");
+  }
 }
 
 // That a keyspace removed a node stays true whoever knows it and whoever lags; that none has it as a member

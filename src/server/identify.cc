@@ -10,7 +10,10 @@
 
 #include <spdlog/spdlog.h>
 
+#include "core/codec.h"
 #include "net/join.h"
+#include "quorum/quorum.h"
+#include "registry/registry.h"
 #include "runtime/holdings.h"
 #include "server/restore.h"
 
@@ -21,6 +24,26 @@ using namespace std::chrono_literals;
 using Identified = std::expected<runtime::Identity, std::string>;
 using Answer = std::expected<net::Invite, std::string>;
 
+bool members_may_lie(const Config& config) {
+  return std::ranges::any_of(config.keyspaces, [](const Keyspace& keyspace) {
+    const auto protocol = registry::find(keyspace.protocol);
+    return protocol && (*protocol)->faults == FaultModel::byzantine;
+  });
+}
+
+// An invitation counts if f + 1 members give the same.
+void drop_unconfirmed(std::vector<Answer>& answers, std::size_t members) {
+  const auto said = [](const Answer& answer) {
+    return answer ? codec::encode(*answer).str() : std::string();
+  };
+  std::map<std::string, std::size_t> times;
+  for (const Answer& answer : answers) ++times[said(answer)];
+  for (Answer& answer : answers) {
+    if (answer && times[said(answer)] <= quorum::byzantine_faults(members))
+      answer = std::unexpected("too few members give the same list of members and peer URLs");
+  }
+}
+
 // All members, at each of their URLs, are asked in turn: one may lag, and know less than another.
 std::vector<Answer> ask_members(const Config& config, NodeId self, std::chrono::milliseconds limit,
                                 const std::shared_ptr<tls::Context>& dial_tls) {
@@ -30,8 +53,10 @@ std::vector<Answer> ask_members(const Config& config, NodeId self, std::chrono::
       if (std::ranges::find(config.peer_urls, url) != config.peer_urls.end()) continue;
       answers.push_back(net::ask_to_join(net::parse_address(url).value(),
                                          {.peer_urls = config.peer_urls, .claims = self}, limit, dial_tls));
+      if (answers.back() && members_may_lie(config)) break;  // one voice each
     }
   }
+  if (members_may_lie(config)) drop_unconfirmed(answers, config.members.size());
   return answers;
 }
 
@@ -95,6 +120,9 @@ class Joining {
     identity.token = config_.cluster;
     identity.node = invite.you;
     identity.cluster = invite.cluster;
+    for (const auto& member : members_may_lie(config_) ? invite.members : std::vector<net::Known>()) {
+      if (member.id != invite.you) identity.sponsors[member.id].peer_urls = member.peer_urls;
+    }
     spdlog::info("joined cluster {} as node {}", identity.cluster.value, identity.node.value);
     return identity;
   }

@@ -69,7 +69,7 @@ std::expected<runtime::KeyspaceConfig, std::string> keyspace_config(const Keyspa
   runtime::KeyspaceConfig out;
   out.name = keyspace.name;
   out.runs = **protocol;
-  out.may_run = registry::all();
+  out.may_run = registry::served();
   out.at_first = keyspace.protocol_at_first;
   out.model = [make = (*model)->make, most = budget.answers] { return make(most); };
   out.settings.heartbeat = keyspace.heartbeat;
@@ -167,7 +167,8 @@ class Shutdown {
   void hand_over() {
     for (auto& keyspace : keyspaces_) {
       const auto status = keyspace->keyspace().status();
-      const NodeId heir = status.is_leader ? find_heir(status.membership) : NodeId();
+      const NodeId heir =
+          status.is_leader && !keyspace->keyspace().byzantine() ? find_heir(status.membership) : NodeId();
       if (heir.none()) continue;
       ++waiting_;
       spdlog::info("keyspace {}: handing leadership to node {}", keyspace->keyspace().name(), heir.value);
