@@ -17,8 +17,10 @@ constexpr std::size_t rest_bytes = 1U << 20U;         // of one Rest
 
 void CatchingUp::keep(const Env& env, Early early) {
   const NodeId from = early.from;
-  if (early_.size() < most_early && early.frame.message.size() < most_early_bytes)
+  if (early_.size() < most_early && early.frame.message.size() < most_early_bytes) {
+    early.frame.message = Bytes::copy(early.frame.message.view());  // it may be part of a far larger buffer
     early_.push_back(std::move(early));
+  }
   heard_of_later(env, from);
 }
 

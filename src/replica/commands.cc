@@ -66,7 +66,13 @@ void Commands::pump_signed(Env& env) {
     return;
   congested_ = true;
   common_.arm_tick(env);
-  propose_batches(env, take_unsent(env.now));
+  auto commands = take_unsent(env.now);
+  std::erase_if(commands, [this](const Command& command) {
+    if (command.body.size() <= longest_signed_command) return false;
+    if (auto done = pending_.settle(command.id.number)) (*done)(std::unexpected(Failure::invalid));
+    return true;
+  });
+  propose_batches(env, commands);
   for (Command& command : std::exchange(successions_, {})) {
     if (propose_batch(env, {{command}, common_.config.self})) requeue(command.id.number);
   }

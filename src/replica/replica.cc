@@ -97,6 +97,7 @@ void Replica::start(Env& env) {
 
 void Replica::receive(Env& env, NodeId from, const Bytes& bytes) {
   if (common_.halted || from.none() || from == common_.config.self) return;
+  if (!guard_.worth_decoding(from, bytes.size())) return;
   auto frame = codec::decode<Frame>(bytes);
   if (!frame || !guard_.admits(from, *frame)) return;
   changes_.heard_from(from);

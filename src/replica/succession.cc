@@ -41,6 +41,7 @@ void Replica::generation_over(Env& env) {
   // Who comes late is not to lead: there is a leader by now.
   const bool late = durable || !rest.empty();
   const NodeId first = late && state.successor() == common_.config.self ? NodeId() : state.successor();
+  const bool senders_proven = byzantine();
   forget_protocol(env);
   runner_.replace(common_.lineage.begin(state.generation(), begins, durable, std::move(rest), first));
   if (runner_.protocol() == nullptr) return common_.halt(no_such_protocol());
@@ -53,6 +54,7 @@ void Replica::generation_over(Env& env) {
   if (byzantine()) commands_.send_anew();
   runner_.start(env);
   for (auto& early : catching_up_.take_early()) {
+    if (byzantine() && !senders_proven) break;
     if (early.frame.generation >= common_.lineage.now().number)
       on_frame(env, early.from, std::move(early.frame));
   }

@@ -108,7 +108,8 @@ void Node::told_removed(NodeId by, const std::vector<KeyspaceId>& from) {
       auto& say = say_removed_[id];
       say.insert(by);
       std::erase_if(say, [&](NodeId node) { return std::ranges::count(counting, node) == 0; });
-      if (say.size() <= quorum::byzantine_faults(counting.size())) continue;
+      // f + 1 would prove it. But the others may need this node until f + 1 honest ones have gone on.
+      if (say.size() <= 2 * quorum::byzantine_faults(counting.size())) continue;
     }
     left(id, "node " + to_string(by) + " says so");
   }

@@ -8,13 +8,11 @@
 namespace quorate::replica {
 namespace {
 
-// A longer entry would make a proposal that no link carries, in every view anew.
-constexpr std::size_t longest_entry = 36U << 20U;
 constexpr std::size_t most_kept_entries = 512;  // each is a whole batch
 
 bool names_its_signer(NodeId signer, const Bytes& payload) {
   if (payload.empty()) return true;  // a read
-  if (payload.size() > longest_entry) return false;
+  if (payload.size() > longest_signed_entry) return false;
   const auto entry = codec::decode<SignedEntry>(payload);
   return entry && entry->signer == signer;
 }

@@ -6,10 +6,10 @@
 namespace quorate::replica {
 namespace {
 
-constexpr Duration first_patience = 500ms;
+constexpr Duration first_patience = 1s;
 constexpr Duration time_for_a_byte = 100ns;  // at first
 
-std::int64_t stretch(unsigned attempts) { return std::int64_t{1} << std::min(attempts, 12U); }
+std::int64_t stretch(unsigned time_outs) { return std::int64_t{1} << std::min(time_outs, 12U); }
 
 }  // namespace
 
@@ -21,10 +21,12 @@ void Borrower::seek(const Env& env, Index least) {
   // Where every voter has answered, to wait longer is of no use.
   const bool answered = offers_.size() >= common_.counted([](NodeId) { return true; });
   if (!asked_ || (!source_ && (answered || env.now >= deadline_))) {
+    if (asked_ && env.now >= deadline_) ++time_outs_;
     // Busy replicas have their latest checkpoint in common. Replicas that stand still have their current
     // state.
     asked_ = AskOffer{.attempt = env.rng.below(UINT64_MAX), .least = least, .current = attempts_ % 2 == 1};
-    deadline_ = env.now + first_patience * stretch(++attempts_);
+    deadline_ = env.now + first_patience * stretch(time_outs_);
+    ++attempts_;
     offers_.clear();
   }
   for (const NodeId voter : common_.counting()) {
@@ -42,7 +44,7 @@ void Borrower::ask(NodeId voter) {
 void Borrower::stop() {
   drop_source();
   asked_.reset();
-  attempts_ = 0;
+  attempts_ = time_outs_ = 0;
   offers_.clear();
   failed_in_.clear();
 }
@@ -67,7 +69,7 @@ void Borrower::choose_source(const Env& env) {
   if (best == nullptr) return;
   const Duration allowed =
       4 * first_patience + time_for_a_byte * static_cast<std::int64_t>(best->second.bytes);
-  source_ = Source{best->first, best->second, env.now, env.now + allowed * stretch(attempts_)};
+  source_ = Source{best->first, best->second, env.now, env.now + allowed * stretch(time_outs_)};
   ask(best->first);
 }
 
@@ -82,7 +84,8 @@ void Borrower::drop_source() {
 bool Borrower::fits(Source& source, const SnapshotChunk& chunk) {
   Fingerprint& seen = source.fingerprint;
   for (const SnapshotRow& row : chunk.rows) seen.add(row.table, row.key.view(), row.value.view());
-  return chunk.last ? seen.digest() == source.offer.fingerprint : seen.bytes() <= source.offer.bytes;
+  return chunk.last ? seen.digest() == source.offer.fingerprint
+                    : !chunk.rows.empty() && seen.bytes() <= source.offer.bytes;
 }
 
 std::optional<SnapshotMeta> Borrower::on_frame(const Env& env, NodeId from, SnapshotChunk frame) {

@@ -1,6 +1,6 @@
 // Fetches a state from members that may lie. It asks all voters for a fingerprint, waits for f + 1 equal
-// ones, takes the rows from one of these voters, and checks them. An attempt that fails gives the next one
-// twice the time.
+// ones, takes the rows from one of these voters, and checks them. An attempt that times out gives the next
+// one twice the time.
 #pragma once
 
 #include <map>
@@ -42,6 +42,7 @@ class Borrower {
   std::optional<AskOffer> asked_;
   Instant deadline_;
   unsigned attempts_ = 0;
+  unsigned time_outs_ = 0;  // of attempts
   std::map<NodeId, Offer> offers_;
   std::map<NodeId, unsigned> failed_in_;  // the last attempt in which a source failed
   std::optional<Source> source_;

@@ -36,6 +36,10 @@ BOOST_DESCRIBE_STRUCT(Reading, (), (round, elapsed))
 BOOST_DESCRIBE_STRUCT(Report, (), (reading, keys))
 BOOST_DESCRIBE_STRUCT(SignedEntry, (), (signer, report, batch))
 
+// A link must carry any proposal, and any row that a command makes.
+inline constexpr std::size_t longest_signed_command = 8U << 20U;
+inline constexpr std::size_t longest_signed_entry = 10U << 20U;
+
 // Kinds of entries between the adapter and the state. No log holds them.
 inline constexpr EntryKind signed_entry{0x40};
 inline constexpr EntryKind signed_checkpoint{0x41};  // all replicas keep their state behind this one

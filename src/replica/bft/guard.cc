@@ -18,7 +18,10 @@ void Guard::begin(const Env& env) {
 }
 
 bool Guard::admits(NodeId from, const Frame& frame) const {
-  if (!common_.lineage.byzantine() || std::holds_alternative<ProtocolFrame>(frame)) return true;
+  if (!common_.lineage.byzantine()) return true;
+  // A message of the next generation is kept for then. Until then anybody can dial in a newcomer's name.
+  if (const auto* message = std::get_if<ProtocolFrame>(&frame))
+    return message->generation <= common_.lineage.now().number || common_.counts(from);
   if (std::holds_alternative<Standing>(frame) || std::holds_alternative<AskOffer>(frame) ||
       std::holds_alternative<AskRest>(frame) || std::holds_alternative<SnapshotAck>(frame))
     return true;
@@ -29,7 +32,7 @@ bool Guard::admits(NodeId from, const Frame& frame) const {
 }
 
 void Guard::on_frame(const Env& env, NodeId from, const Standing& frame) {
-  if (common_.counts(from)) standings_.hear(env.now, from, frame);
+  if (common_.lineage.byzantine() && common_.counts(from)) standings_.hear(env.now, from, frame);
   if (frame.runs < common_.lineage.now().number) standings_.tell(from);
 }
 

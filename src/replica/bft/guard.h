@@ -29,6 +29,10 @@ class Guard {
   void pump(Env& env);
   [[nodiscard]] bool timer(const Env& env, TimerId id);  // false: it is not the guard's
 
+  // Nodes without a vote have proven no key. All that they may ask is short.
+  [[nodiscard]] bool worth_decoding(NodeId from, std::size_t bytes) const {
+    return !common_.wary || bytes <= 64 || common_.counts(from);
+  }
   // False for a frame that asks this node to take its sender's word.
   [[nodiscard]] bool admits(NodeId from, const Frame& frame) const;
   void on_frame(const Env& env, NodeId from, const Standing& frame);

@@ -81,6 +81,7 @@ struct Keyspace : Replicas {
       if (each.make_byzantine) {
         each.make_byzantine = [each, liar](bl::Settings settings, Recovered recovered) {
           settings.options["state_interval"] = "32";
+          if (settings.self == NodeId(1)) settings.valid = nullptr;
           const bool lies = liar && settings.self == NodeId(1) && !recovered.snapshot;
           const auto& traitor = std::get<bl::Factory>(registry::find_standalone(each.name)->make_traitor);
           return (lies ? traitor : each.make_byzantine)(settings, std::move(recovered));
@@ -271,6 +272,68 @@ TEST_P(AmongLiars, TheFirstToEndAGenerationStaysForTheOthers) {
     cluster.pass(3s, false);
     for (std::size_t i = 1; i < 4; ++i) EXPECT_EQ(cluster.at(i).generation().number, 1U) << delay.count();
   }
+}
+
+// Node 1 tells only node 5, which is removed, that it has reached the end. Node 4 is away meanwhile.
+TEST_P(AmongLiars, ARemovedMemberStaysWhileItIsNeeded) {
+  Keyspace cluster(GetParam());
+  cluster.pass(1s);
+  for (const std::size_t i : {1U, 2U}) cluster.toggle(i, 5);
+  cluster.add();
+  cluster.pass(3s, false);
+  cluster[3].crash();
+  cluster.passes = [](NodeId from, NodeId to, Bytes& frame) {
+    return from != NodeId(1) || to == NodeId(5) ||
+           !std::holds_alternative<Standing>(codec::decode<Frame>(frame).value());
+  };
+  for (const std::size_t i : {1U, 2U}) cluster.toggle(i, 5);
+  cluster.pass(2s, false);
+  EXPECT_EQ(cluster.at(0).generation().number, 2U);
+  EXPECT_FALSE(cluster.at(4).removed(NodeId(5)));
+  cluster.restart(3);
+  cluster.expect_whole();
+  EXPECT_TRUE(cluster.at(4).removed(NodeId(5)));
+}
+
+TEST_P(AmongLiars, WhatIsSaidInANewcomersNameBeforeItVotesIsDropped) {
+  struct Listener final : bl::Protocol {
+    explicit Listener(std::set<NodeId>& into) : heard(&into) {}
+    void start(Env& /*env*/) override {}
+    void step(Env& /*env*/, In&& input) override {
+      if (const auto* received = std::get_if<Receive<Bytes>>(&input)) heard->insert(received->from);
+    }
+    [[nodiscard]] std::optional<std::string> check_invariants() const override { return std::nullopt; }
+    [[nodiscard]] std::string describe() const override { return {}; }
+    [[nodiscard]] std::string explain(const Bytes& /*message*/) const override { return {}; }
+    std::set<NodeId>* heard;
+  };
+  std::set<NodeId> heard;
+  Replicas cluster(4, [&](Config& config) {
+    Keyspace::set_up(config, GetParam(), false);
+    Descriptor next = config.protocols.back();
+    next.name = "next";
+    next.make_byzantine = [&](const bl::Settings&, const Recovered&) {
+      return std::make_unique<Listener>(heard);
+    };
+    config.protocols.push_back(next);
+  });
+  cluster.pass(100ms, false);
+  for (const NodeId from : {NodeId(1), NodeId(5)})
+    cluster.deliver(from, NodeId(2), codec::encode(Frame(ProtocolFrame{Bytes::literal("early"), 1})));
+  for (const std::size_t i : {1U, 2U}) cluster.change(i, "next");
+  cluster.pass(1s, false);
+  EXPECT_THAT(heard, ElementsAre(NodeId(1)));
+}
+
+TEST_P(AmongLiars, ACommandThatIsTooLongFailsAlone) {
+  Keyspace cluster(GetParam());
+  Outcome<Bytes> told;
+  cluster.at(1).propose(cluster[1].env, Bytes::adopt(std::string(longest_signed_command + 1, 'x')),
+                        [&](Outcome<Bytes> outcome) { told = std::move(outcome); });
+  cluster.pass(1s);
+  EXPECT_EQ(told, std::unexpected(Failure::invalid));
+  cluster.expect_whole();
+  EXPECT_EQ(cluster.failed, 0);
 }
 
 TEST_P(AmongLiars, AMemberThatWasAwayComesBackThroughAnyChanges) {

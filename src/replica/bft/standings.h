@@ -40,9 +40,13 @@ class Standings {
   // its end, or the others could neither commit that end nor believe the state.
   [[nodiscard]] bool may_leave() const {
     if (!common_.membership.votes(common_.config.self)) return true;
+    const auto gone_on = [this](NodeId voter) { return of(voter).runs > now(); };
+    // A removed node also stops to answer. Then f + 1 honest members must have gone on, to take the rest
+    // along.
+    if (common_.state.removed(common_.config.self))
+      return common_.counted(gone_on) > 2 * quorum::byzantine_faults(common_.counting().size());
     const std::size_t there = 1 + common_.counted([this](NodeId voter) { return of(voter).reached > now(); });
-    return there >= quorum::byzantine_quorum(common_.counting().size()) ||
-           common_.one_honest([this](NodeId voter) { return of(voter).runs > now(); });
+    return there >= quorum::byzantine_quorum(common_.counting().size()) || common_.one_honest(gone_on);
   }
 
  private:

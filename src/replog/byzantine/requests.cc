@@ -25,6 +25,9 @@ void Replica::ask(Env& /*env*/, byzantine_log::Propose& request) {
   const bool full = next_number_ + request.payloads.size() > floor + Clients::most_ahead / 2 ||
                     waiting_bytes_[settings_.self] > states_.most_waiting_bytes / 2;
   if (full) return refuse(request.id, Refusal::busy);
+  const auto valid = [this](const Bytes& payload) { return settings_.valid(settings_.self, payload); };
+  if (settings_.valid != nullptr && !std::ranges::all_of(request.payloads, valid))
+    return refuse(request.id, Refusal::invalid);  // its number would stay open for ever
   for (Bytes& payload : request.payloads) order(EntryKind::payload, false, std::move(payload));
 }
 
