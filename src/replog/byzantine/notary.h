@@ -5,6 +5,7 @@
 // common. n need not be 3f + 1.
 #pragma once
 
+#include <array>
 #include <memory>
 #include <vector>
 
@@ -51,11 +52,26 @@ class Notary {
                                const Digest& what) const;
 
  private:
+  // A signature that this notary made or verified. Votes come back in certificates, and certificates in view
+  // changes, so this cache saves most verifications.
+  struct Cached {
+    NodeId node;
+    Purpose purpose{};
+    std::uint8_t size = 0;  // of the signature
+    std::array<char, 32> what{};
+    std::array<char, 64> signature{};
+  };
+  [[nodiscard]] Bytes statement(Purpose purpose, const Digest& what) const;
+  [[nodiscard]] Cached& place_of(NodeId node, const Digest& what) const;
+  [[nodiscard]] std::string_view cached(NodeId node, Purpose purpose, const Digest& what) const;  // or empty
+  void cache(NodeId node, Purpose purpose, const Digest& what, const Bytes& signature) const;
+
   NodeId self_;
   std::vector<NodeId> replicas_;  // sorted
   std::shared_ptr<const Keyring> keys_;
   Bytes domain_;
   Index begins_;  // the log, behind this index
+  mutable std::vector<Cached> cache_;
 };
 
 }  // namespace quorate::byzantine

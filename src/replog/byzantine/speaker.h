@@ -11,6 +11,7 @@
 
 #include "core/codec.h"
 #include "core/effects.h"
+#include "replog/byzantine/patience.h"
 #include "replog/byzantine/replica.h"
 
 namespace quorate::byzantine {
@@ -41,13 +42,14 @@ class Speaker : public Replica {
     if (!fault_.empty()) return;
     Context c{env, out};
     if (auto* received = std::get_if<Receive<Message>>(&input)) {
-      if (notary().knows(received->from) && received->from != settings_.self)
+      if (listens(received->from, received->message))
         receive(c, received->from, std::move(received->message));
     } else if (const auto* timer = std::get_if<TimerFired>(&input)) {
       if (timer->id == tick_timer) {
         const bool stood_still = env.now > tick_due_ + 2 * settings_.heartbeat;  // it was this node itself
         tick_due_ = env.now + settings_.heartbeat;
         out.set_timer(tick_timer, tick_due_);
+        if (stood_still) patience_.restart(env.now);
         tick(c, stood_still);
       }
     } else if (const auto* persisted = std::get_if<Persisted>(&input)) {
@@ -71,19 +73,40 @@ class Speaker : public Replica {
   virtual void receive(Context& c, NodeId from, Message&& message) = 0;
   virtual void settled(Context& /*c*/) {}  // what came is dealt with; nothing has left yet
 
+  // Whether the message only asks for what its sender lacks. A learner may send no other kind.
+  [[nodiscard]] virtual bool only_asks(const Message& message) const = 0;
+
+  // False for a learner. It hears what voters hear and executes the same log, but its word counts nowhere.
+  [[nodiscard]] bool votes() const { return notary().knows(settings_.self); }
+  [[nodiscard]] bool alone() const { return notary().replicas().size() <= (votes() ? 1U : 0U); }
+  [[nodiscard]] std::uint64_t oldest_arrival() const {
+    return arrivals_.empty() ? 0 : arrivals_.begin()->first;
+  }
+
+  // Called at each tick. The leader may never have heard of a request, however busy it is with others.
+  void remind(Instant now, NodeId leader) {
+    if (patience_.waited(now) < settings_.heartbeat || now < next_reminder_) return;
+    next_reminder_ = now + patience_.limit() / 3;
+    repeat_requests(now, leader);
+  }
+
   // What binds its sender leaves behind all that this step makes durable.
   void broadcast(Message message) {
     send_others(codec::encode(message));
     own_staged_.push_back(std::move(message));
   }
   void send_others(const Bytes& encoded) {
-    for (const NodeId id : notary().replicas()) {
-      if (id != settings_.self) sends_.emplace_back(id, encoded);
+    if (!votes()) return;
+    for (const Member& member : origin_.membership.members) {
+      if (member.id != settings_.self) sends_.emplace_back(member.id, encoded);
     }
   }
   void send(NodeId to, Message message) {
     if (to == settings_.self) return own_staged_.push_back(std::move(message));
-    sends_.emplace_back(to, codec::encode(message));
+    send_encoded(to, codec::encode(message));
+  }
+  void send_encoded(NodeId to, Bytes message) {
+    if (votes()) sends_.emplace_back(to, std::move(message));
   }
   // What does not, at once.
   void tell(NodeId to, const Message& message) { tells_.emplace_back(to, codec::encode(message)); }
@@ -102,12 +125,19 @@ class Speaker : public Replica {
   }
 
   std::vector<Message> own_staged_;
+  Patience patience_{settings_.election_timeout};
 
  private:
   struct Own {  // to itself, as soon as others may hear it
     Ticket after;
     Message message;
   };
+
+  [[nodiscard]] bool listens(NodeId from, const Message& message) const {
+    if (from == settings_.self) return false;
+    if (!notary().knows(from)) return origin_.membership.find(from) != nullptr && only_asks(message);
+    return !std::holds_alternative<byzantine::Request>(message) || votes();
+  }
 
   // A replica counts its own messages like those of others, and no sooner than others may.
   void settle(Context& c) {
@@ -135,6 +165,7 @@ class Speaker : public Replica {
   std::deque<Own> own_;
   Ticket durable_;
   Instant tick_due_;
+  Instant next_reminder_;
 };
 
 }  // namespace quorate::byzantine

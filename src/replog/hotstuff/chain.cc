@@ -44,7 +44,10 @@ void HotStuff::follow(const Certificate& certificate) {
   if (middle == nullptr) return;
   const Certificate first = middle->block.justify;
   const bool in_a_row = first.view.next() == second.view && second.view.next() == certificate.view;
-  if (in_a_row && find(first.block) != nullptr) commit(first);
+  if (!in_a_row || find(first.block) == nullptr) return;
+  promise_.decided = certificate;
+  changed_ = true;
+  commit(first);
 }
 
 void HotStuff::commit(const Certificate& certificate) {
@@ -81,8 +84,8 @@ void HotStuff::execute(const Digest& digest, const Block& block, const Bytes& en
   }
   tip_ = digest;
   tip_view_ = block.view;
-  log_.push_back({encoded, executed_});
-  patience_ = settings_.election_timeout;
+  log_.push_back({encoded, executed_, block.view});
+  if (!block.requests.empty()) patience_.served();
   const bool checkpoint = keeps_state(before, encoded.size(), asked);
   if (checkpoint) came_to({executed_, block.view, digest, clients_, origin_.membership, {}});
   emit(byzantine_log::Committed{std::move(told), checkpoint});
@@ -92,14 +95,17 @@ void HotStuff::execute(const Digest& digest, const Block& block, const Bytes& en
 void HotStuff::forget_blocks() {
   std::erase_if(blocks_, [this](const auto& known) {
     if (known.second.block.view > tip_view_) return false;
-    if (known.second.recorded) write(key_of(known.second.block.view), {});
+    write(key_of(known.second.block.view), {});
     return true;
   });
 }
 
 void HotStuff::forget_log(Index index) {
+  std::size_t bytes = 0;
+  for (const Executed& each : log_) bytes += each.block.size();
   while (!log_.empty() && log_.front().last <= index &&
-         executed_ - log_.front().last >= settings_.keep_entries) {
+         (executed_ - log_.front().last >= settings_.keep_entries || bytes > settings_.keep_bytes)) {
+    bytes -= log_.front().block.size();
     base_ = log_.front().last;
     log_.pop_front();
   }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "replog/byzantine/screen.h"
+
 namespace quorate::hotstuff {
 
 Options options_of(const byzantine_log::Settings& settings) {
@@ -17,9 +19,10 @@ Options options_of(const byzantine_log::Settings& settings) {
   read("state_interval", options.states.interval);
   read("values", options.most_values);
   constexpr std::uint64_t shortest = 4;  // three certificates for one block, and a block that brings the last
-  options.turn = std::max(options.turn, shortest);
+  constexpr std::uint64_t longest = 1'000'000'000;  // views must not overflow
+  options.turn = std::clamp(options.turn, shortest, longest);
   options.states.interval = std::max<std::uint64_t>(options.states.interval, 1);
-  options.most_values = std::max<std::size_t>(options.most_values, 1);
+  options.most_values = std::clamp<std::size_t>(options.most_values, 1, Block::most_requests);
   return options;
 }
 
@@ -29,7 +32,7 @@ HotStuff::HotStuff(const byzantine_log::Settings& settings, Options options, Rec
 }
 
 void HotStuff::receive(Context& c, NodeId from, Message&& message) {
-  if (from != settings_.self) source_ = from;
+  if (from != settings_.self && notary_->knows(from)) source_ = from;
   std::visit(
       [&](auto& m) {
         if constexpr (byzantine::is_common<std::remove_cvref_t<decltype(m)>>) {
@@ -41,10 +44,14 @@ void HotStuff::receive(Context& c, NodeId from, Message&& message) {
       message);
 }
 
+bool HotStuff::only_asks(const Message& message) const {
+  return std::holds_alternative<Status>(message) || std::holds_alternative<AskState>(message);
+}
+
 std::unique_ptr<byzantine_log::Protocol> make_hotstuff(const byzantine_log::Settings& settings,
                                                        Recovered recovered) {
-  return std::make_unique<Erased<HotStuff>>(std::in_place, settings, options_of(settings),
-                                            std::move(recovered));
+  return std::make_unique<byzantine::Screened<HotStuff>>(std::in_place, settings, options_of(settings),
+                                                         std::move(recovered));
 }
 
 }  // namespace quorate::hotstuff

@@ -21,8 +21,10 @@
 
 namespace quorate::hotstuff {
 
-struct Options {           // equal at all replicas, but for the last one
-  std::uint64_t turn = 8;  // views that one replica leads, one after the other
+struct Options {  // equal at all replicas, but for the last one
+  // Views that one replica leads in a row, unless the others give it up. Each turn of a member that is down
+  // costs a time-out, so turns are long.
+  std::uint64_t turn = 1'000'000;
   byzantine::StateOptions states = {};
   std::size_t most_values = 256;  // of a block
 };
@@ -43,7 +45,7 @@ class HotStuff : public byzantine::Speaker<Message> {
   [[nodiscard]] const Notary& notary() const override { return *notary_; }
 
  private:
-  struct Known {  // a block that is not executed: this replica voted for it, or a quorum did
+  struct Known {  // a block that is not executed: its leader proposed it, or a quorum voted for it
     Digest digest;
     Block block;
     Bytes encoded;
@@ -52,6 +54,7 @@ class HotStuff : public byzantine::Speaker<Message> {
   struct Executed {
     Bytes block;
     Index last;  // of its slots
+    Epoch view;
   };
   struct Branch {  // from the last executed block to another one
     std::vector<const Known*> blocks;
@@ -61,12 +64,14 @@ class HotStuff : public byzantine::Speaker<Message> {
 
   // hotstuff.cc: dispatch
   void receive(Context& c, NodeId from, Message&& message) override;
+  [[nodiscard]] bool only_asks(const Message& message) const override;
 
   // voting.cc: proposals and votes
   void propose() override;
   [[nodiscard]] std::vector<hotstuff::Request> next_requests(const Branch& branch) const;
   [[nodiscard]] bool safe(const Certificate& justify) const;
-  void vote(const Digest& digest, Block&& block, const Bytes& encoded);
+  [[nodiscard]] bool acceptable(const Block& block) const;
+  void vote(const Digest& digest);
   void tell_vote();
   void on(Context& c, NodeId from, Proposal& m);
   void on(Context& c, NodeId from, Vote& m);
@@ -94,7 +99,10 @@ class HotStuff : public byzantine::Speaker<Message> {
   void on(Context& c, NodeId from, NewView& m);
 
   // catching_up.cc: what was missed
-  void repeat(Context& c);
+  void repeat();
+  void ask_for_blocks();
+  [[nodiscard]] const Certificate& goal_for(const Status& m) const;
+  bool take_blocks(const News& m);
   [[nodiscard]] Status status(bool answer) const;
   void help(NodeId to, const Status& m);
   void on(Context& c, NodeId from, const Status& m);
@@ -103,12 +111,14 @@ class HotStuff : public byzantine::Speaker<Message> {
   // recovery.cc
   std::optional<std::string> recover(Recovered& found);
   void resume(Context& c) override;
+  void record();
 
   Options options_;
   std::optional<Notary> notary_;
 
   // What binds this replica, and is durable before it tells others.
   Promise promise_;
+  bool changed_ = false;  // in this step, so that it must be written
 
   // The chain.
   std::map<Digest, Known> blocks_;
@@ -121,19 +131,18 @@ class HotStuff : public byzantine::Speaker<Message> {
   // This view.
   Epoch view_;
   Epoch proposed_;
+  Epoch taken_;  // the last view whose proposal was kept
   Proposal proposal_;
   std::map<NodeId, Vote> votes_;      // the latest of each
   std::map<NodeId, NewView> wishes_;  // the latest of each
   std::optional<Proposal> early_;     // its parent is asked for
 
   // Time.
-  Epoch timed_;  // the view since whose beginning, or since when something is waited for
-  bool waits_ = false;
-  Instant since_;
-  Duration patience_{};
-  unsigned asked_ = 0;  // leaders to bring this replica into the next turn
-  Digest asked_for_;    // the block that was last lacked
-  NodeId source_;       // of what was heard last
+  Epoch timed_;  // the turn that the timer runs for
+  Instant next_wish_;
+  unsigned asked_ = 0;     // leaders to bring this replica into the next turn
+  bool fetching_ = false;  // blocks were asked for, and have not come
+  NodeId source_;          // of what was heard last
   std::pair<Epoch, Index> last_tick_;
   unsigned still_ = 0;  // ticks without a change
 };

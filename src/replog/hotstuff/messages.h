@@ -31,6 +31,7 @@ struct Certificate {  // votes of a quorum for a block. The log's beginning need
 BOOST_DESCRIBE_STRUCT(Certificate, (), (view, block, votes))
 
 struct Block {
+  static constexpr std::size_t most_requests = 1024;
   Epoch view;
   Certificate justify;  // of its parent
   std::vector<Request> requests;
@@ -69,6 +70,7 @@ struct Status {  // where the sender is
   Certificate wanted;  // of the block that it lacks, or else the highest that it knows
   bool lacks = false;
   bool answer = false;  // to another's: it needs none
+  Epoch received = {};  // it was just told the blocks up to this view
 };
 struct News {  // blocks, each the parent of the next, and a certificate of the last; of a later one without
                // any
@@ -76,6 +78,7 @@ struct News {  // blocks, each the parent of the next, and a certificate of the 
   std::vector<Bytes> blocks;
   Certificate certificate;
   Passage passage;
+  bool more = false;  // further blocks did not fit
 };
 
 using Message = std::variant<Request, Proposal, Vote, NewView, Status, News, Testimony, Founded, AskState>;
@@ -83,7 +86,7 @@ using Message = std::variant<Request, Proposal, Vote, NewView, Status, News, Tes
 BOOST_DESCRIBE_STRUCT(Proposal, (), (block, passage))
 BOOST_DESCRIBE_STRUCT(Vote, (), (view, block, signature))
 BOOST_DESCRIBE_STRUCT(NewView, (), (view, highest, signature))
-BOOST_DESCRIBE_STRUCT(Status, (), (view, executed, founded, wanted, lacks, answer))
-BOOST_DESCRIBE_STRUCT(News, (), (blocks, certificate, passage))
+BOOST_DESCRIBE_STRUCT(Status, (), (view, executed, founded, wanted, lacks, answer, received))
+BOOST_DESCRIBE_STRUCT(News, (), (blocks, certificate, passage, more))
 
 }  // namespace quorate::hotstuff

@@ -17,45 +17,52 @@ void HotStuff::enter(Epoch view) {
 
 // It is proven. The next leader gets more time, until something is executed.
 void HotStuff::enter(const Passage& passage) {
-  constexpr int longest = 64;
   promise_.passage = passage;
-  patience_ = std::min(2 * patience_, longest * settings_.election_timeout);
+  patience_.lengthen();
   enter(passage.view);
 }
 
+// The timer runs through the views of a turn: blocks that leave out the oldest request buy a leader no time.
 void HotStuff::settled(Context& c) {
+  record();
   if (!fault_.empty()) return;
-  const bool waits = !arrivals_.empty();
-  if (timed_ != view_ || (waits && !waits_)) {
-    timed_ = view_;
-    since_ = c.env.now;
+  patience_.await(oldest_arrival(), c.env.now);
+  if (const Epoch turn = notary_->turn_of(view_); std::exchange(timed_, turn) != turn) {
+    patience_.restart(c.env.now);
+    next_wish_ = {};
     asked_ = 0;
   }
-  waits_ = waits;
   propose();
-  const Branch branch = branch_to(promise_.highest);
-  const Digest lacked = branch.lacks ? branch.lacks->block : Digest();
-  if (lacked != asked_for_ && branch.lacks && source_) tell(source_, status(false));
-  asked_for_ = lacked;
+  ask_for_blocks();
 }
 
-void HotStuff::tick(Context& c, bool stood_still) {
-  if (stood_still) since_ = c.env.now;
-  if (waits_ && c.env.now - since_ >= patience_ + asked_ * patience_ / 2) {
+void HotStuff::tick(Context& c, bool /*stood_still*/) {
+  const bool lacks = branch_to(promise_.highest).lacks.has_value();
+  if (!patience_.over(c.env.now, lacks) || alone()) {
+    asked_ = 0;
+  } else if (c.env.now >= next_wish_) {
     const Epoch next = notary_->turn_after(view_);
     want(next, notary_->leader(next + asked_ * options_.turn));
     ++asked_;
+    next_wish_ = c.env.now + patience_.limit() / 2;
   }
+  // The leader that got this replica's vote may have begun the next view, and wait for work.
+  remind(c.env.now, notary_->leader(std::max(view_, promise_.voted.next())));
   const std::pair now(view_, executed_);
   still_ = std::exchange(last_tick_, now) == now ? still_ + 1 : 0;
   constexpr unsigned rest = 8;
-  const bool stuck = still_ != 0 && (waits_ || !asked_for_.empty());
-  if (stuck && still_ % 2 == 1) repeat(c);
-  if ((stuck || still_ % rest == 0) && notary_->replicas().size() > 1)
-    tell(any_other(c.env.rng), status(false));
+  const bool stuck = lacks || (still_ != 0 && patience_.waits());
+  if (stuck && still_ % 2 == 1) repeat();
+  if ((stuck || still_ % rest == 2) && !alone()) tell(any_other(c.env.rng), status(false));
 }
 
-void HotStuff::want(Epoch view, NodeId of) { send(of, NewView{view, promise_.highest, notary_->want(view)}); }
+void HotStuff::want(Epoch view, NodeId of) {
+  if (view > promise_.wanted) {
+    promise_.wanted = view;
+    changed_ = true;
+  }
+  send(of, NewView{view, promise_.highest, notary_->want(view)});
+}
 
 std::size_t HotStuff::wishes_for(Epoch view) const {
   return static_cast<std::size_t>(
@@ -72,6 +79,7 @@ void HotStuff::on(Context& /*c*/, NodeId from, NewView& m) {
     return tell(from, News{{}, promise_.highest, promise_.passage});
   if (m.view < view_ || !notary_->wants(from, m)) return;
   const Epoch view = m.view;
+  m.highest = {};  // it may be unchecked, and of any size
   wishes_.insert_or_assign(from, std::move(m));
   if (view > view_ && wishes_for(view) >= notary_->quorum()) pass(view);
 }

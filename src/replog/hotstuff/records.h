@@ -18,11 +18,13 @@ struct Promise {
   Digest block;  // for which it voted there
   Certificate locked;
   Certificate highest;
-  Passage passage;  // the latest that it went through
+  Passage passage;      // the latest that it went through
+  Epoch wanted;         // it asked for this view, and votes in no earlier one any more
+  Certificate decided;  // of the third block of the chain that it last committed by
 };
-BOOST_DESCRIBE_STRUCT(Promise, (), (voted, block, locked, highest, passage))
+BOOST_DESCRIBE_STRUCT(Promise, (), (voted, block, locked, highest, passage, wanted, decided))
 
-inline constexpr std::string_view block_prefix = "hotstuff/block/";  // for which it voted: one in each view
+inline constexpr std::string_view block_prefix = "hotstuff/block/";  // not executed yet: one in each view
 [[nodiscard]] inline RecordKey key_of(Epoch view) { return std::string(block_prefix) + to_string(view); }
 
 }  // namespace quorate::hotstuff

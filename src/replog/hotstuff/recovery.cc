@@ -10,7 +10,7 @@ std::optional<std::string> HotStuff::recover(Recovered& found) {
   if (auto wrong = recover_common(found, options_.turn)) return wrong;
   notary_.emplace(settings_.self, origin_.membership.voters(), settings_.keys,
                   Notary::Log{settings_.domain, origin_.index, origin_.view, options_.turn});
-  promise_.locked = promise_.highest = notary_->beginning();
+  promise_.locked = promise_.highest = promise_.decided = notary_->beginning();
   if (!read_record(found.records, promise_key, promise_)) return "the recovered vote can not be decoded";
   const Foundation& foundation = founded_.foundation;
   base_ = foundation.index;
@@ -29,14 +29,24 @@ std::optional<std::string> HotStuff::recover(Recovered& found) {
     if (!key.starts_with(block_prefix)) continue;
     auto block = codec::decode<Block>(value);
     if (!block) return "the recovered block " + key + " can not be decoded";
+    taken_ = std::max(taken_, block->view);
     const Digest digest = digest_of(value);
     blocks_.emplace(digest, Known{digest, std::move(*block), value, true});
   }
   return std::nullopt;
 }
 
+// Fetched blocks are written too. After a restart this replica can still hand on every branch that it voted
+// on, and prove what it executed.
+void HotStuff::record() {
+  if (!std::exchange(changed_, false)) return;
+  write(promise_key, codec::encode(promise_));
+  for (auto& [digest, known] : blocks_) {
+    if (!std::exchange(known.recorded, true)) write(key_of(known.block.view), known.encoded);
+  }
+}
+
 void HotStuff::resume(Context& /*c*/) {
-  patience_ = settings_.election_timeout;
   announce(notary_->leader(view_), notary_->turn_of(view_));
   for (const Bytes& encoded : std::exchange(replay_, {})) {
     const auto block = codec::decode<Block>(encoded);

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "replog/byzantine/screen.h"
 #include "replog/hotstuff/hotstuff.h"
 
 namespace quorate::hotstuff {
@@ -48,8 +49,18 @@ bool HotStuff::safe(const Certificate& justify) const {
   return justify.block == promise_.locked.block || justify.view > promise_.locked.view;
 }
 
+// Only the first block of a turn may skip views. Otherwise a leader could pile up blocks that never commit.
+bool HotStuff::acceptable(const Block& block) const {
+  if (block.justify.view.next() != block.view && notary_->turn_of(block.view) != block.view) return false;
+  std::size_t bytes = 0;  // only the last request may go over the limit of a batch
+  for (std::size_t i = 0; i + 1 < block.requests.size(); ++i) bytes += block.requests[i].payload.size();
+  if (block.requests.size() > Block::most_requests || bytes > settings_.max_batch_bytes) return false;
+  return std::ranges::all_of(block.requests, [this](const hotstuff::Request& each) { return genuine(each); });
+}
+
 void HotStuff::on(Context& /*c*/, NodeId from, Proposal& m) {
-  auto block = codec::decode<Block>(m.block);
+  if (m.passage.signatures.size() > notary_->replicas().size()) return;
+  auto block = byzantine::decode_screened<Block>(m.block);
   if (!block || block->view < view_ || from != notary_->leader(block->view)) return;
   const Certificate justify = block->justify;
   if (justify.view >= block->view || !notary_->proves(justify)) return;
@@ -57,29 +68,30 @@ void HotStuff::on(Context& /*c*/, NodeId from, Proposal& m) {
   if (m.passage.view == block->view && m.passage.view > view_ && notary_->proves(m.passage)) enter(m.passage);
   if (block->view != view_) return;  // nothing proves that it began
   const Digest digest = digest_of(m.block);
-  if (promise_.voted >= view_) {
+  if (std::max(promise_.voted, taken_) >= view_) {
     if (digest == promise_.block) tell_vote();
     return;
   }
-  const bool sound =
-      std::ranges::all_of(block->requests, [this](const hotstuff::Request& each) { return genuine(each); });
   const Branch branch = branch_to(justify);
-  if (!sound || !branch.whole) {
-    if (sound && branch.lacks) early_ = std::move(m);
+  if (branch.lacks) {
+    early_ = std::move(m);
     return;
   }
+  if (!branch.whole || !acceptable(*block)) return;
   follow(justify);
-  if (safe(justify)) vote(digest, std::move(*block), m.block);
+  if (!safe(justify)) return;
+  taken_ = view_;
+  blocks_.try_emplace(digest, Known{digest, std::move(*block), m.block, false});
+  // A replica that gave up this turn only follows it. The next leader relies on the certificate in its wish.
+  if (votes() && view_ >= promise_.wanted) vote(digest);
 }
 
 // From here on this replica is bound: there is no other vote in this view, and what it is locked on it does
 // not give up. It has what it votes for, so a certified block can be had from f + 1 honest replicas.
-void HotStuff::vote(const Digest& digest, Block&& block, const Bytes& encoded) {
-  promise_.voted = block.view;
+void HotStuff::vote(const Digest& digest) {
+  promise_.voted = view_;
   promise_.block = digest;
-  write(key_of(block.view), encoded);
-  write(promise_key, codec::encode(promise_));
-  blocks_.insert_or_assign(digest, Known{digest, std::move(block), encoded, true});
+  changed_ = true;
   tell_vote();
 }
 

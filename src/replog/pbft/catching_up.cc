@@ -14,50 +14,41 @@ constexpr std::uint64_t most_told = 256;  // slots in one message
 constexpr std::size_t most_asked = 64;    // values
 }  // namespace
 
-// The request that waits longest is what the primary owes: it may serve others as it likes and must still
-// come to this one.
+// The primary owes the oldest request. Without one it owes the next slot that this replica voted for.
 void Pbft::watch(Instant now) {
-  const std::uint64_t oldest = arrivals_.empty() ? 0 : arrivals_.begin()->first;
-  if (oldest == awaited_) return;
-  awaited_ = oldest;
-  awaited_since_ = now;
-  excused_ = 0;
+  const std::uint64_t slot = next_ > executed_.next() ? ~executed_.value : 0;  // differs from every arrival
+  patience_.await(arrivals_.empty() ? slot : oldest_arrival(), now);
+}
+
+// The primary gives up its own view too, though late. Otherwise a backup that left the view and a liar that
+// is silent could stall it for ever.
+bool Pbft::suspects(Instant now) const {
+  if (changing_) return new_view_due_ && now >= *new_view_due_;
+  if (!votes() || alone() || executed_ < stable_.index) return false;
+  return patience_.over(now, behind() || notary_->primary(view_) == settings_.self);
 }
 
 void Pbft::tick(Context& c, bool stood_still) {
   const Instant now = c.env.now;
-  if (stood_still) {
-    awaited_since_ = now;
-    if (new_view_due_) new_view_due_ = now + patience_;
-  }
-  const bool waits = awaited_ != 0 && notary_->primary(view_) != settings_.self;
-  if (changing_) {
-    if (new_view_due_ && now >= *new_view_due_) change_view(c, view_.next());
-  } else if (waits && now - awaited_since_ >= patience_) {
-    constexpr unsigned most_excuses = 4;
-    if (behind() && excused_ < most_excuses) {  // others were served: it is this replica that is late
-      ++excused_;
-      awaited_since_ = now;
-    } else {
-      change_view(c, view_.next());
-    }
-  }
-  constexpr unsigned rest = 8;
-  if (moves()) {
-    still_ = 0;
-  } else if (++still_ % 4 == 1) {
-    push(c);
-  }
-  const bool wants = changing_ || awaited_ != 0 || behind() || !missing().empty() || !opening_.empty() ||
+  if (stood_still && new_view_due_) new_view_due_ = now + patience_.limit();
+  if (suspects(now)) change_view(c, view_.next());
+  remind(now, announced_.first);
+  asked_.clear();
+  open(c);  // a state may have replaced the values that it waited for
+  ask_for_values(c, {});
+  still_ = moves() ? 0 : still_ + 1;
+  const bool wants = changing_ || patience_.waits() || behind() || !decided_.empty() || !opening_.empty() ||
                      (!rounds_.empty() && rounds_.rbegin()->first > executed_);
-  if (wants || still_ % rest == 0) tell_all(status(wants && still_ != 0));
-  if (const auto lacks = missing(); !lacks.empty()) ask_for_values(c, {});
+  if (wants && still_ % 4 == 1) push();
+  const bool stuck = (wants && still_ % 2 == 1) || executed_ < stable_.index;
+  constexpr unsigned rest = 8;
+  if (stuck || still_ % rest == 0) tell_all(status(stuck));
 }
 
 bool Pbft::moves() {
   const Status now = status(false);
   const bool same = now.view == last_status_.view && now.changing == last_status_.changing &&
-                    now.executed == last_status_.executed && now.stable == last_status_.stable;
+                    now.executed == last_status_.executed;
   last_status_ = now;
   return !same;
 }
@@ -73,43 +64,47 @@ bool Pbft::behind() const {
 }
 
 // Says again what others may not have heard.
-void Pbft::push(Context& c) {
+void Pbft::push() {
+  if (!votes()) return;
   if (changing_) {
     if (const auto mine = changes_.find(settings_.self); mine != changes_.end() && mine->second.view == view_)
       tell_all(mine->second);
+    return;
   }
-  repeat_requests(c.env.now, notary_->primary(view_));
   for (const NodeId id : notary_->replicas()) {
-    if (id != settings_.self)
-      help(c, id, peers_.contains(id) ? peers_.at(id) : Status{view_, false, {}, {}, {}, true});
+    if (id != settings_.self) repeat_rounds(id, executed_);
   }
 }
 
+// The NEW-VIEW binds its primary, so it leaves only when it is durable.
+void Pbft::tell_view(NodeId to) {
+  if (!began_with_.empty()) send_encoded(to, began_with_);
+}
+
+void Pbft::tell_executed(NodeId to, Index behind) {
+  if (behind < base_) return tell_founded(to);
+  const auto from = log_.begin() + static_cast<std::ptrdiff_t>(behind - base_);
+  const auto count = static_cast<std::ptrdiff_t>(std::min(executed_ - behind, most_told));
+  tell(to, Executed{behind.next(), {from, from + count}});
+}
+
 // Tells one replica what it lacks, as far as this one knows.
-void Pbft::help(Context& c, NodeId to, const Status& m) {
-  if (m.view < view_ || (m.view == view_ && m.changing)) {
-    if (!changing_ && !began_with_.empty()) c.out.send_encoded(to, began_with_);
-  }
-  if (m.executed < executed_) {
-    if (m.executed < base_) {
-      tell_founded(to);
-    } else {
-      const auto from = static_cast<std::ptrdiff_t>(m.executed - base_);
-      const auto count = static_cast<std::ptrdiff_t>(std::min(executed_ - m.executed, most_told));
-      tell(to, Executed{m.executed.next(), {log_.begin() + from, log_.begin() + from + count}});
-    }
-  }
+void Pbft::help(NodeId to, const Status& m) {
+  if (m.executed < executed_) tell_executed(to, m.executed);
   if (m.stable < stable_.index) tell(to, Stable{stable_});
   for (const auto& [index, history] : marks_) {
     if (index > std::max(m.stable, stable_.index))
       send(to, Checkpoint{index, history, notary_->sign_checkpoint(index, history)});
   }
   tell_states(to, m.founded);
-  if (changing_ || m.view != view_ || m.changing) return;
+  if (m.stuck && m.view == view_ && !m.changing) repeat_rounds(to, m.executed);
+}
+
+void Pbft::repeat_rounds(NodeId to, Index behind) {
   std::size_t told = 0;
   for (const auto& [first, round] : rounds_) {
     constexpr std::size_t most_rounds = 8;
-    if (!round.run || round.run->last() <= m.executed) continue;
+    if (!round.run || round.run->last() <= behind) continue;
     if (++told > most_rounds) break;
     const auto mine = round.votes.find(settings_.self);
     if (mine == round.votes.end()) continue;
@@ -126,15 +121,13 @@ void Pbft::help(Context& c, NodeId to, const Status& m) {
   }
 }
 
-void Pbft::on(Context& c, NodeId from, const Status& m) {
-  if (from == settings_.self) return;
-  peers_.insert_or_assign(from, m);
+void Pbft::on(Context& /*c*/, NodeId from, const Status& m) {
+  if (notary_->knows(from)) peers_.insert_or_assign(from, m);
   if (changing_) announce();
-  if (m.stuck) {
-    help(c, from, m);
-  } else if (m.view < view_ && !changing_) {
-    c.out.send_encoded(from, began_with_);
-  }
+  if (m.view < view_ || (m.view == view_ && m.changing)) tell_view(from);
+  // Under load the sender is always a little behind, and needs no help for that.
+  const bool idle = still_ != 0 && last_status_.executed == executed_;
+  if (m.stuck || idle) help(from, m);
 }
 
 void Pbft::on(Context& c, NodeId from, Executed& m) {
@@ -151,7 +144,7 @@ void Pbft::on(Context& c, NodeId from, Executed& m) {
     if (vouched != told.end()) decide(slot, vouched->second);
   }
   execute();
-  if (const auto lacks = missing(); !lacks.empty()) ask_for_values(c, from);
+  ask_for_values(c, from);
   if (executed_ > before && behind()) tell_all(status(true));
 }
 
@@ -171,7 +164,9 @@ std::vector<Digest> Pbft::missing() const {
 
 // Any replica will do, and the next time another one.
 void Pbft::ask_for_values(Context& c, NodeId of) {
-  if (notary_->replicas().size() > 1) tell(of ? of : any_other(c.env.rng), AskValues{missing()});
+  std::vector<Digest> lacks = missing();
+  std::erase_if(lacks, [this](const Digest& digest) { return !asked_.insert(digest).second; });
+  if (!lacks.empty() && !alone()) tell(of ? of : any_other(c.env.rng), AskValues{std::move(lacks)});
 }
 
 void Pbft::on(Context& /*c*/, NodeId from, const AskValues& m) {
@@ -189,18 +184,20 @@ void Pbft::on(Context& /*c*/, NodeId from, const AskValues& m) {
 
 void Pbft::on(Context& c, NodeId from, const Values& m) {
   const auto lacks = missing();
+  if (lacks.empty() || m.values.size() > most_asked) return;
   bool more = false;
   for (const Bytes& value : m.values) {
     const Digest digest = digest_of(value);
     if (std::ranges::find(lacks, digest) == lacks.end()) continue;
-    learn(digest, value, slot_of(digest));
-    unwritten_.insert(digest);
+    learn(digest, Bytes::copy(value.view()), slot_of(digest));  // a slice would keep the whole message
     more = true;
   }
   if (!more) return;
   open(c);
   execute();
-  if (!missing().empty()) ask_for_values(c, from);
+  if (codec::encoded_size(m) >= settings_.max_batch_bytes) asked_.clear();  // the answer was cut short
+  ask_for_values(c, from);
+  if (!decided_.contains(executed_.next()) && behind()) tell_all(status(true));
 }
 
 Index Pbft::slot_of(const Digest& lacked) const {

@@ -52,8 +52,8 @@ void Pbft::stabilize(Context& c, const Proof& proof) {
   write(stable_key, codec::encode(stable_));
   forget_below(stable_.index);
   next_ = std::max(next_, stable_.index.next());
+  cut();  // a proven state may have waited for this checkpoint
   open(c);
-  take_early(c);
   propose();
 }
 
@@ -67,6 +67,13 @@ void Pbft::forget_below(Index index) {
     write(record.first, {});
     return true;
   });
+  // A replica that waits for a state goes on voting. It must not collect the whole log meanwhile.
+  const std::uint64_t kept = options_.window + settings_.keep_entries;
+  if (index <= executed_ + kept) return;
+  const Index old = index - kept;
+  decided_.erase(decided_.begin(), decided_.upper_bound(old));
+  std::erase_if(values_,
+                [&](const auto& known) { return known.second.slot > executed_ && known.second.slot <= old; });
 }
 
 }  // namespace quorate::pbft

@@ -52,6 +52,10 @@ void Pbft::execute() {
   if (!logged.empty()) writes_.emplace_back(AppendEntries{std::move(logged)});
   if (executed_ == before) return;
   vouched_.erase(vouched_.begin(), vouched_.upper_bound(executed_));
+  // A replica that gave up the view alone takes no part in it, but its clients still wait for answers.
+  for (const auto& [node, peer] : peers_) {
+    if (peer.changing && !changing_) tell_executed(node, before);
+  }
   answer_reads();
   propose();
 }
@@ -65,7 +69,7 @@ Entry Pbft::execute(const Digest& digest, const Bytes& value, bool& checkpoint) 
   log_.push_back(digest);
   history_ = digest_of(Bytes::copy(history_ + digest));
   const bool counts = admit(request.id);
-  if (!changing_ && decoded.view == view_) patience_ = settings_.election_timeout;  // this primary serves
+  if (!changing_ && decoded.view == view_) patience_.served();  // this primary serves
   mark();
   checkpoint = keeps_state(before, value.size(), counts && request.checkpoint);
   if (checkpoint) came_to({executed_, decoded.view, history_, clients_, origin_.membership, {}});

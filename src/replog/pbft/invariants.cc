@@ -12,6 +12,8 @@ std::optional<std::string> Pbft::check_invariants() const {
   if (!decided_.empty() && decided_.begin()->first <= executed_)
     return broken("decided slots were passed over");
   if (next_ <= stable_.index) return broken("the next slot is below the low watermark");
+  if (next_.prev() > stable_.index + options_.window)
+    return broken("accepted a run above the high watermark");
   if (!rounds_.empty() && rounds_.begin()->first <= stable_.index)
     return broken("rounds below the low watermark");
   if (!prepared_.empty() && prepared_.begin()->first <= stable_.index)

@@ -2,6 +2,7 @@
 // through three phases. A replica's vote is its PREPARE, and the primary's stands in the PRE-PREPARE.
 #include <algorithm>
 
+#include "replog/byzantine/screen.h"
 #include "replog/pbft/pbft.h"
 
 namespace quorate::pbft {
@@ -54,20 +55,36 @@ std::vector<Bytes> Pbft::next_values() {
 // What no client signed is not proposed. That it was executed before is no reason to refuse it: replicas come
 // to know that at different times. It is not executed again.
 bool Pbft::acceptable(const Bytes& value) const {
-  const auto decoded = codec::decode<Value>(value);
+  const auto decoded = byzantine::decode_screened<Value>(value);
   if (!decoded || decoded->view != view_) return false;
   return genuine(decoded->request);
 }
 
-void Pbft::on(Context& c, NodeId from, PrePrepare& m) {
+// Runs are accepted in order. Slots that this replica executed on the word of others need no run.
+bool Pbft::due(const PrePrepare& m) const {
+  const bool follows = m.first <= std::max(next_, executed_.next());
+  return opening_.empty() && follows && between_watermarks(m.first + (m.values.size() - 1));
+}
+
+// Whether so many bytes of one sender's messages may wait for their turn.
+bool Pbft::room_for(std::size_t bytes) const {
+  constexpr std::size_t most_batches = 16;
+  return bytes <= most_batches * settings_.max_batch_bytes;
+}
+
+void Pbft::on(Context& /*c*/, NodeId from, PrePrepare& m) {
   const NodeId primary = notary_->primary(view_);
   if (m.view != view_ || changing_) return keep_for_later(from, m.view, std::move(m));
   if (primary == settings_.self || m.values.empty() || m.first < next_) return;
   const Index last = m.first + (m.values.size() - 1);
   if (last < m.first || last > block_end(m.first, options_.interval)) return;
-  if (!opening_.empty() || m.first != next_ || !between_watermarks(last)) {
+  std::size_t bytes = 0;  // only the last value may go over the limit of a batch
+  for (std::size_t i = 0; i + 1 < m.values.size(); ++i) bytes += m.values[i].size();
+  if (bytes > settings_.max_batch_bytes) return;
+  if (!due(m)) {
     constexpr std::size_t most_early = 64;
-    if (from == primary && early_.size() < most_early) early_.insert_or_assign(m.first, std::move(m));
+    if (from == primary && early_.size() < most_early && room_for(codec::encoded_size(early_)))
+      early_.insert_or_assign(m.first, std::move(m));
     return;
   }
   Run run{m.view, m.first, {}};
@@ -78,15 +95,13 @@ void Pbft::on(Context& c, NodeId from, PrePrepare& m) {
   if (!sound) return;
   rounds_[m.first].votes[primary] = {digest, m.vote, true};
   accept(std::move(run), m.values);
-  take_early(c);
 }
 
 void Pbft::take_early(Context& c) {
-  early_.erase(early_.begin(), early_.lower_bound(next_));
-  if (early_.empty() || early_.begin()->first != next_ || !opening_.empty()) return;
-  PrePrepare next = std::move(early_.begin()->second);
-  early_.erase(early_.begin());
-  on(c, notary_->primary(view_), next);
+  while (!early_.empty() && (early_.begin()->first < next_ || due(early_.begin()->second))) {
+    auto next = early_.extract(early_.begin());
+    on(c, notary_->primary(view_), next.mapped());
+  }
 }
 
 // From here on this replica is bound: in this view these slots have no other run. What it votes for it also
@@ -95,11 +110,11 @@ void Pbft::accept(Run run, const std::vector<Bytes>& values) {
   Round& round = rounds_[run.first];
   round.digest = digest_of(run);
   RunRecord record{run, values};
-  const Digest nothing = digest_of(null_value(run.view));
+  const Digest nothing = values.empty() ? digest_of(null_value(run.view)) : Digest();
   for (std::size_t i = 0; i < run.values.size(); ++i) {
     if (i < values.size()) {
       learn(run.values[i], values[i], run.first + i);
-    } else if (run.values[i] == nothing || unwritten_.erase(run.values[i]) != 0) {
+    } else if (run.values[i] == nothing) {  // other values are durable at their first voters
       record.values.push_back(values_.at(run.values[i]).value);
     }
   }
@@ -116,29 +131,31 @@ void Pbft::accept(Run run, const std::vector<Bytes>& values) {
 void Pbft::on(Context& /*c*/, NodeId from, Prepare& m) {
   if (m.view != view_ || changing_) return keep_for_later(from, m.view, std::move(m));
   if (!between_watermarks(m.first)) return;
-  Round::Vote& vote = rounds_[m.first].votes[from];
+  Round& round = rounds_[m.first];
+  if (!notary_->knows(from)) return count_votes(m.first);  // a learner's own
+  Round::Vote& vote = round.votes[from];
   if (vote.run == m.run && vote.vote == m.vote) return;
   vote = {std::move(m.run), std::move(m.vote), from == settings_.self};
   count_votes(m.first);
 }
 
-// Signatures are looked at when there are enough, each once.
+// Signatures are verified when there are enough of them, and no more than a quorum needs.
 void Pbft::count_votes(Index first) {
   Round& round = rounds_.at(first);
   if (!round.run || round.prepared || round.votes_for(round.digest) < notary_->quorum()) return;
   for (auto& [node, vote] : round.votes) {
-    if (vote.run != round.digest || vote.checked) continue;
+    if (vote.run != round.digest || vote.checked || round.checked_votes() >= notary_->quorum()) continue;
     vote.checked = notary_->voted(node, vote.run, vote.vote);
     if (!vote.checked) vote.run.clear();
   }
-  if (round.votes_for(round.digest) >= notary_->quorum()) prepared(round);
+  if (round.checked_votes() >= notary_->quorum()) prepared(round);
 }
 
 // The certificate is durable before anybody hears of it: the next view is told of it, whatever happens here.
 void Pbft::prepared(Round& round) {
   auto certificate = std::make_shared<Certificate>(Certificate{*round.run, {}});
   for (const auto& [node, vote] : round.votes) {
-    if (vote.run == round.digest && certificate->votes.size() < notary_->quorum())
+    if (vote.run == round.digest && vote.checked && certificate->votes.size() < notary_->quorum())
       certificate->votes.push_back({node, vote.vote});
   }
   const RecordKey key = key_of(prepared_prefix, *round.run);
@@ -160,7 +177,8 @@ void Pbft::keep(std::shared_ptr<const Certificate> certificate) {
 void Pbft::on(Context& /*c*/, NodeId from, Commit& m) {
   if (m.view != view_ || changing_) return keep_for_later(from, m.view, std::move(m));
   if (!between_watermarks(m.first)) return;
-  rounds_[m.first].commits[from] = std::move(m.run);
+  Round& round = rounds_[m.first];
+  if (notary_->knows(from)) round.commits[from] = std::move(m.run);
   count_commits(m.first);
 }
 

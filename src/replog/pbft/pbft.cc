@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "core/codec.h"
+#include "replog/byzantine/screen.h"
 
 namespace quorate::pbft {
 
@@ -45,6 +46,17 @@ void Pbft::receive(Context& c, NodeId from, Message&& message) {
       message);
 }
 
+void Pbft::settled(Context& c) {
+  if (!fault_.empty()) return;
+  take_early(c);
+  watch(c.env.now);
+}
+
+bool Pbft::only_asks(const Message& message) const {
+  return std::holds_alternative<Status>(message) || std::holds_alternative<AskValues>(message) ||
+         std::holds_alternative<AskState>(message);
+}
+
 // While this replica waits for a view that nobody else wants, the others go on in theirs.
 void Pbft::announce() {
   Epoch in = changing_ ? Epoch() : view_;
@@ -70,7 +82,7 @@ std::unique_ptr<byzantine_log::Protocol> make_pbft(const byzantine_log::Settings
 std::unique_ptr<byzantine_log::Protocol> make_with(const Options& options,
                                                    const byzantine_log::Settings& settings,
                                                    Recovered recovered) {
-  return std::make_unique<Erased<Pbft>>(std::in_place, settings, options, std::move(recovered));
+  return std::make_unique<byzantine::Screened<Pbft>>(std::in_place, settings, options, std::move(recovered));
 }
 
 }  // namespace quorate::pbft

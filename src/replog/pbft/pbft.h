@@ -29,7 +29,7 @@ struct Options {                // equal at all replicas, but for the last two
   std::uint64_t interval = 32;  // of checkpoints: K
   std::uint64_t window = 256;   // between the watermarks: L, two intervals at least
   byzantine::StateOptions states = {};
-  std::size_t most_runs = 4;     // under way at once
+  std::size_t most_runs = 2;     // under way at once; fewer runs share their signatures among more requests
   std::size_t most_values = 64;  // of a run
 };
 
@@ -57,7 +57,8 @@ class Pbft : public byzantine::Speaker<Message> {
 
   // pbft.cc: dispatch, and who leads
   void receive(Context& c, NodeId from, Message&& message) override;
-  void settled(Context& c) override { watch(c.env.now); }
+  void settled(Context& c) override;
+  [[nodiscard]] bool only_asks(const Message& message) const override;
   void announce();
 
   // ordering.cc: the normal case
@@ -66,6 +67,8 @@ class Pbft : public byzantine::Speaker<Message> {
   std::vector<Bytes> next_values();
   [[nodiscard]] bool acceptable(const Bytes& value) const;
   void accept(Run run, const std::vector<Bytes>& values);
+  [[nodiscard]] bool due(const PrePrepare& m) const;
+  [[nodiscard]] bool room_for(std::size_t bytes) const;
   void take_early(Context& c);
   void count_votes(Index first);
   void count_commits(Index first);
@@ -103,10 +106,14 @@ class Pbft : public byzantine::Speaker<Message> {
   // catching_up.cc: time, and what was missed
   void tick(Context& c, bool stood_still) override;
   void watch(Instant now);
+  [[nodiscard]] bool suspects(Instant now) const;
   [[nodiscard]] bool behind() const;
   [[nodiscard]] bool moves();
-  void push(Context& c);
-  void help(Context& c, NodeId to, const Status& m);
+  void push();
+  void help(NodeId to, const Status& m);
+  void repeat_rounds(NodeId to, Index behind);
+  void tell_view(NodeId to);
+  void tell_executed(NodeId to, Index behind);
   [[nodiscard]] Status status(bool stuck) const;
   [[nodiscard]] std::vector<Digest> missing() const;
   [[nodiscard]] Index slot_of(const Digest& lacked) const;
@@ -143,7 +150,7 @@ class Pbft : public byzantine::Speaker<Message> {
   std::map<Index, std::shared_ptr<const Certificate>> prepared_;  // of each slot the latest
 
   std::unordered_map<Digest, Known> values_;
-  std::set<Digest> unwritten_;          // of these: those that are durable nowhere
+  std::set<Digest> asked_;              // values that were asked for since the last tick
   std::map<RecordKey, Index> records_;  // of runs and certificates; their last slots
 
   // What was executed.
@@ -160,10 +167,6 @@ class Pbft : public byzantine::Speaker<Message> {
   std::uint64_t proposed_upto_ = 0;  // of the arrivals, in this view
 
   // Time.
-  std::uint64_t awaited_ = 0;  // the arrival that the primary owes longest
-  Instant awaited_since_;
-  Duration patience_{};
-  unsigned excused_ = 0;
   std::optional<Instant> new_view_due_;
   std::map<NodeId, Status> peers_;
   Status last_status_;

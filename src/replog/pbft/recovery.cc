@@ -56,7 +56,6 @@ std::optional<std::string> Pbft::recover(Recovered& found) {
 }
 
 void Pbft::resume(Context& c) {
-  patience_ = settings_.election_timeout;
   Index first = origin_.index.next();
   if (!began_with_.empty()) {
     const auto message = codec::decode<Message>(began_with_);

@@ -26,6 +26,10 @@ struct Round {
     return static_cast<std::size_t>(
         std::ranges::count_if(votes, [&](const auto& each) { return each.second.run == wanted; }));
   }
+  [[nodiscard]] std::size_t checked_votes() const {  // for the accepted run
+    return static_cast<std::size_t>(std::ranges::count_if(
+        votes, [&](const auto& each) { return each.second.checked && each.second.run == digest; }));
+  }
   [[nodiscard]] std::size_t commits_for(const Digest& wanted) const {
     return static_cast<std::size_t>(
         std::ranges::count_if(commits, [&](const auto& each) { return each.second == wanted; }));

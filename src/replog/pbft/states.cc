@@ -4,7 +4,14 @@
 namespace quorate::pbft {
 
 void Pbft::forget_log(Index index) {
-  while (base_ < index && executed_ - base_ > settings_.keep_entries) {
+  const auto size_of = [this](const Digest& digest) {
+    const auto known = values_.find(digest);
+    return known == values_.end() ? 0 : known->second.value.size();
+  };
+  std::size_t bytes = 0;
+  for (const Digest& digest : log_) bytes += size_of(digest);
+  while (base_ < index && (log_.size() > settings_.keep_entries || bytes > settings_.keep_bytes)) {
+    bytes -= size_of(log_.front());
     log_.pop_front();
     ++base_;
   }

@@ -15,8 +15,7 @@ void Pbft::change_view(Context& c, Epoch to) {
   rounds_.clear();
   early_.clear();
   new_view_due_.reset();
-  constexpr int longest = 64;
-  patience_ = std::min(2 * patience_, longest * settings_.election_timeout);
+  patience_.lengthen();
   write(view_key, codec::encode(ViewRecord{view_, true, {}}));
   announce();
   broadcast(own_change());
@@ -35,11 +34,8 @@ ViewChange Pbft::own_change() const {
 }
 
 void Pbft::on(Context& c, NodeId from, ViewChange& m) {
-  if (from != m.node) return;
-  if (m.view < view_ || (m.view == view_ && !changing_)) {
-    if (!changing_ && !began_with_.empty()) c.out.send_encoded(from, began_with_);
-    return;
-  }
+  if (from != m.node || !votes()) return;
+  if (m.view < view_ || (m.view == view_ && !changing_)) return;  // its status asks for the NEW-VIEW
   const auto known = changes_.find(from);
   if (known != changes_.end() && (known->second.view > m.view || known->second.signature == m.signature))
     return;
@@ -67,7 +63,7 @@ void Pbft::collect(Context& c) {
   const auto gave_up =
       std::ranges::count_if(changes_, [this](const auto& change) { return change.second.view >= view_; });
   if (static_cast<std::size_t>(gave_up) < notary_->quorum()) return;
-  if (!new_view_due_) new_view_due_ = c.env.now + patience_;
+  if (!new_view_due_) new_view_due_ = c.env.now + patience_.limit();
   if (notary_->primary(view_) != settings_.self) return;
   NewView view{view_, {}, {}};
   for (const auto& [node, change] : changes_) {
@@ -97,7 +93,7 @@ void Pbft::enter(Context& c, const NewView& m) {
   next_ = opening.base.index.next();
   opening_.assign(std::move_iterator(opening.runs.begin()), std::move_iterator(opening.runs.end()));
   proposed_upto_ = 0;
-  awaited_ = 0;  // the new primary has its own time
+  patience_.restart(c.env.now);  // the new primary has its own time
   announce();
   stabilize(c, opening.base);
   next_ = std::max(next_, stable_.index.next());
@@ -112,7 +108,9 @@ void Pbft::enter(Context& c, const NewView& m) {
 void Pbft::keep_for_later(NodeId from, Epoch view, Message message) {
   constexpr std::size_t most = 16;
   const bool later = view > view_ || (view == view_ && changing_);
-  if (later && later_[from].size() < most) later_[from].push_back(std::move(message));
+  if (!later) return;
+  auto& kept = later_[from];
+  if (kept.size() < most && room_for(codec::encoded_size(kept))) kept.push_back(std::move(message));
 }
 
 // Takes over what follows from the view changes, run by run, as the values are known here.
@@ -143,7 +141,6 @@ void Pbft::open(Context& c) {
       if (waiting != requests_.end()) waiting->second.proposed = view_;
     }
   }
-  take_early(c);
   propose();
 }
 
