@@ -11,7 +11,7 @@
 #include "agreement/paxos/test_cluster.h"
 #include "core/codec.h"
 #include "replog/byzantine/replica.h"
-#include "replog/byzantine/test_keys.h"
+#include "replog/byzantine/test_cluster.h"
 
 namespace quorate::byzantine {
 
@@ -111,11 +111,9 @@ class TestReplica {
 
  private:
   static rl::Settings settings(NodeId self) {
-    rl::Settings made;
+    rl::Settings made = test_settings();
     made.self = self;
-    for (const NodeId id : {n1, n2, n3, n4}) made.initial.members.push_back({id, Role::voter, {}});
     made.keys = std::make_shared<TestKeys>(std::vector{self});
-    made.domain = Bytes::literal("test");
     return made;
   }
   void step(typename P::In input) {

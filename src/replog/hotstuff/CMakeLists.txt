@@ -1,5 +1,6 @@
 quorate_library(hotstuff
-  SOURCES catching_up.cc
+  SOURCES auditor.cc
+          catching_up.cc
           chain.cc
           hotstuff.cc
           invariants.cc
@@ -10,7 +11,8 @@ quorate_library(hotstuff
           voting.cc
   DEPENDS quorate_byzantine)
 quorate_test(hotstuff
-  SOURCES pacemaker_test.cc
+  SOURCES attacks_test.cc
+          pacemaker_test.cc
           traitors_test.cc
           voting_test.cc
   DEPENDS quorate_hotstuff)

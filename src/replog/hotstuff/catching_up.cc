@@ -31,6 +31,7 @@ Status HotStuff::status(bool answer) const {
 
 void HotStuff::on(Context& /*c*/, NodeId from, const Status& m) {
   if (m.wanted.view > promise_.highest.view && notary_->proves(m.wanted)) raise(m.wanted);
+  if (m.executed > executed_) follow(promise_.highest);  // no proposal has carried it yet
   const bool ahead =
       m.lacks || executed_ > m.executed || view_ > m.view || promise_.highest.view > m.wanted.view;
   const bool behind = executed_ < m.executed || view_ < m.view || branch_to(promise_.highest).lacks;

@@ -84,6 +84,19 @@ TEST(HotStuffPacemaker, EachTurnThatIsGivenUpMakesTheNextOneLonger) {
   EXPECT_THAT(wishes(replica), ElementsAre(std::pair(n3, Epoch(9))));
 }
 
+TEST(HotStuffPacemaker, AReplicaVotesNoMoreInATurnThatItGaveUp) {
+  TestReplica replica(n4);
+  replica.receive(n1, wanted);
+  replica.run_for(180ms);
+  TestReplica restarted(n4, replica.disk);
+  for (TestReplica* each : {&replica, &restarted}) {
+    each->propose(founding);
+    EXPECT_THAT(each->votes(), IsEmpty());
+    each->propose(block_on(certificate(founding), Epoch(5)), passage(Epoch(5)));
+    EXPECT_THAT(each->votes(), SizeIs(1));
+  }
+}
+
 TEST(HotStuffPacemaker, WhoIsBehindIsToldWhatBeganSince) {
   TestReplica replica(n4);
   replica.receive(n2, News{{}, beginning, passage(Epoch(5))});

@@ -163,6 +163,30 @@ TEST(HotStuffVoting, ALeaderProposesOnTopOfAQuorumsVotes) {
   EXPECT_THAT(next->requests, IsEmpty());
 }
 
+TEST(HotStuffChain, ACommitCanBeProvenAfterAForkAndARestart) {
+  TestReplica before(n4);
+  before.receive(
+      n1, News{{codec::encode(first), codec::encode(second), codec::encode(third)}, certificate(third), {}});
+  const Block fork = block_on(certificate(second), Epoch(5));
+  before.propose(fork, passage(Epoch(5)));
+  before.propose(block_on(certificate(fork), Epoch(6)));
+  TestReplica helper(n4, before.disk);
+  helper.receive(n3, Status{Epoch(1), {}, {}, beginning});
+  TestReplica late(n3);
+  late.receive(n4, helper.sent<News>().at(0).message);
+  EXPECT_THAT(late.executed(), ElementsAre("a"));
+}
+
+TEST(HotStuffVoting, ALaterCertificateOfAnotherBranchOverridesTheLock) {
+  TestReplica replica(n4);
+  for (const Block& block : {first, second, third}) replica.propose(block);
+  const Block other = block_on(beginning, Epoch(5), {b});
+  replica.receive(n2, News{{codec::encode(other)}, certificate(other), {}});
+  replica.forget();
+  replica.propose(block_on(certificate(other), Epoch(6)));
+  EXPECT_THAT(replica.votes(), SizeIs(1));
+}
+
 TEST(HotStuffChain, WhatIsMissedIsFetchedByItsDigest) {
   TestReplica replica(n4);
   replica.propose(third);

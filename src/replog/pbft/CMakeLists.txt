@@ -1,7 +1,7 @@
 quorate_library(pbft
   SOURCES pbft.cc ordering.cc executing.cc checkpoints.cc view_change.cc new_view.cc catching_up.cc
-          states.cc recovery.cc notary.cc invariants.cc liar.cc
+          states.cc recovery.cc notary.cc invariants.cc liar.cc auditor.cc
   DEPENDS quorate_byzantine)
 quorate_test(pbft
-  SOURCES ordering_test.cc view_change_test.cc traitors_test.cc
+  SOURCES ordering_test.cc view_change_test.cc traitors_test.cc attacks_test.cc
   DEPENDS quorate_pbft)

@@ -19,6 +19,12 @@ Digest mark_of(Index index, const Digest& history) {
 
 Digest digest_of(const Run& run) { return digest_of(codec::encode(run)); }
 
+Run run_of(const PrePrepare& proposed) {
+  Run run{proposed.view, proposed.first, {}};
+  for (const Bytes& value : proposed.values) run.values.push_back(digest_of(value));
+  return run;
+}
+
 Notary::Notary(NodeId self, std::vector<NodeId> replicas, std::shared_ptr<const Keyring> keys, Log log)
     : byzantine::Notary(self, std::move(replicas), std::move(keys), std::move(log.domain), log.begins),
       window_(log.window) {}

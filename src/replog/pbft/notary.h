@@ -12,6 +12,7 @@ namespace quorate::pbft {
 
 using byzantine::digest_of;
 [[nodiscard]] Digest digest_of(const Run& run);
+[[nodiscard]] Run run_of(const PrePrepare& proposed);
 
 class Notary : public byzantine::Notary {
  public:

@@ -87,8 +87,7 @@ void Pbft::on(Context& /*c*/, NodeId from, PrePrepare& m) {
       early_.insert_or_assign(m.first, std::move(m));
     return;
   }
-  Run run{m.view, m.first, {}};
-  for (const Bytes& value : m.values) run.values.push_back(digest_of(value));
+  Run run = run_of(m);
   const Digest digest = digest_of(run);
   const bool sound = notary_->voted(primary, digest, m.vote) &&
                      std::ranges::all_of(m.values, [this](const Bytes& value) { return acceptable(value); });
@@ -100,7 +99,7 @@ void Pbft::on(Context& /*c*/, NodeId from, PrePrepare& m) {
 void Pbft::take_early(Context& c) {
   while (!early_.empty() && (early_.begin()->first < next_ || due(early_.begin()->second))) {
     auto next = early_.extract(early_.begin());
-    on(c, notary_->primary(view_), next.mapped());
+    if (next.key() >= next_) on(c, notary_->primary(view_), next.mapped());
   }
 }
 

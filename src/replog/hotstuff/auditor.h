@@ -1,0 +1,14 @@
+// Checks the lemmas of HotStuff's proof on the messages of a simulated run (core/auditor.h).
+#pragma once
+
+#include <memory>
+
+#include "core/auditor.h"
+#include "core/byzantine_log.h"
+
+namespace quorate::hotstuff {
+
+std::unique_ptr<byzantine_log::Auditor> make_auditor(const byzantine_log::Settings& settings,
+                                                     std::size_t traitors);
+
+}  // namespace quorate::hotstuff
