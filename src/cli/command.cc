@@ -11,6 +11,7 @@
 
 #include "cli/advice.h"
 #include "cli/help.h"
+#include "cli/suggest.h"
 #include "cli/survey.h"
 #include "cli/text.h"
 #include "server/server.h"
@@ -22,16 +23,15 @@ constexpr const char* kCommonGroup = "Common options";
 
 constexpr const char* kCommonNotes = R"(
 ENDPOINTS
-  --endpoints, else the local cluster that 'quorate dev' runs from here, or started last (its
-  certificate, too), else 127.0.0.1:2379. https:// is TLS, http:// is not; without either, TLS if a
-  certificate is named.
+  The first of: --endpoints; the 'quorate dev' cluster in ./data; the one started last;
+  127.0.0.1:2379. An endpoint without http:// or https:// uses TLS if a certificate is given.
 
 ENVIRONMENT
   Each common option has a variable: QUORATE_CACERT, else ETCDCTL_CACERT, for --cacert.
-  NO_COLOR: no colours on a terminal; elsewhere there are none.
+  NO_COLOR turns colours off.
 
 EXIT STATUS
-  0 done; 1 the cluster refused or was not reached; 3 standard input makes no sense;
+  0 done; 1 the cluster refused or was not reached; 3 invalid standard input;
   4 a flag's value is not known; 5 interrupted or cancelled; 6 a file or the output
   cannot be written; 128 wrong arguments.)";
 
@@ -44,6 +44,21 @@ std::uint64_t parse_hex(const std::string& text, std::string_view what) {
     throw Failure{kBadArguments, fmt::format("bad {} \"{}\": expecting an ID in hexadecimal", what, text)};
   }
   return value;
+}
+
+// CLI11 only says that a subcommand is required, even if the user mistyped one.
+std::string usage_error(const CLI::App& app, const CLI::ParseError& error) {
+  std::vector<std::string> names;
+  for (const auto* sub : app.get_subcommands(nullptr)) names.push_back(sub->get_name());
+  if (names.empty() || !app.get_subcommands().empty() || error.get_name() != "RequiredError")
+    return error.what();
+  const auto rest = app.remaining();
+  const std::string choice = fmt::format("choose one of: {}", fmt::join(names, ", "));
+  if (rest.empty() || rest.front().starts_with('-')) return "a subcommand is required; " + choice;
+  const std::string meant = suggestion(rest.front(), names);
+  const bool found = std::ranges::find(names, meant) != names.end();
+  return fmt::format("there is no subcommand '{}'; {}", rest.front(),
+                     found ? fmt::format("did you mean {} {}?", app.get_name(), meant) : choice);
 }
 
 }  // namespace
@@ -90,21 +105,21 @@ void Command::define_timeouts() {
   };
   duration("--dial-timeout", globals_.dial_timeout, "how long to wait for a connection");
   duration("--command-timeout", globals_.command_timeout, "how long to wait for an answer");
-  duration("--keepalive-time", globals_.keepalive_time, "ask a silent server for a sign of life after");
-  duration("--keepalive-timeout", globals_.keepalive_timeout, "and give it up after");
+  duration("--keepalive-time", globals_.keepalive_time, "ping a server that was silent for this long");
+  duration("--keepalive-timeout", globals_.keepalive_timeout, "how long to wait for the answer to a ping");
 }
 
 void Command::define_security() {
-  common(app_.add_option("--cacert", globals_.ca, "who signs servers' certificates (PEM)"))
+  common(app_.add_option("--cacert", globals_.ca, "CA that signed the servers' certificates (PEM)"))
       ->type_name("FILE");
-  common(app_.add_option("--cert", globals_.certificate, "own certificate (PEM)"))->type_name("FILE");
-  common(app_.add_option("--key", globals_.key, "its key (PEM)"))->type_name("FILE");
+  common(app_.add_option("--cert", globals_.certificate, "client certificate (PEM)"))->type_name("FILE");
+  common(app_.add_option("--key", globals_.key, "private key of --cert (PEM)"))->type_name("FILE");
   common(app_.add_flag("--insecure-skip-tls-verify", globals_.skip_verify,
-                       "take any certificate of a server; for tests"));
+                       "accept any server certificate; for tests only"));
   common(app_.add_flag("--insecure-transport", globals_.insecure_transport,
                        "=false: TLS for endpoints that do not say http:// or https://"));
-  common(app_.add_option("--user", globals_.user, "on whose behalf"))->type_name("NAME[:PASSWORD]");
-  common(app_.add_option("--password", globals_.password, "of --user"))->type_name("TEXT");
+  common(app_.add_option("--user", globals_.user, "user to log in as"))->type_name("NAME[:PASSWORD]");
+  common(app_.add_option("--password", globals_.password, "password of --user"))->type_name("TEXT");
 }
 
 std::size_t common_in_front(std::span<const std::string> args) {
@@ -131,10 +146,10 @@ CLI::App& Command::sub(const std::string& name, const std::string& summary, Acti
 
 std::string Command::advice_on(const std::string& failure) const {
   if (failure.find("Connection refused") != std::string::npos) {
-    return "\nNo node listens there: 'quorate dev' starts a local cluster, --endpoints names the nodes of "
-           "another.";
+    return "\nNo node listens there. Start a local cluster with 'quorate dev', or name a cluster with "
+           "--endpoints.";
   }
-  // Scripts compare what etcdctl says, too, and nothing more.
+  // Only a terminal gets the advice: scripts compare the error with etcdctl's.
   if (const auto next = next_step(failure); !next.empty())
     return isatty(STDERR_FILENO) != 0 ? "\n" + next : "";
   // A cluster without a leader keeps silent, or says so only when the time is over: whoever waited is told
@@ -147,7 +162,10 @@ std::string Command::advice_on(const std::string& failure) const {
   try {
     const auto found = survey(*this);
     const std::string why = found ? found->missing_leader() : "";
-    return why.empty() ? "" : "\nThe cluster has " + why;
+    if (!why.empty()) return "\nThe cluster has " + why;
+    return isatty(STDERR_FILENO) != 0
+               ? "\nCheck the members with 'quorate status', or raise --command-timeout."
+               : "";
   } catch (const Failure&) {
     return {};  // the first failure is the one to tell
   }
@@ -171,7 +189,7 @@ int Command::run(std::vector<std::string> args, Action action) {
   } catch (const CLI::ParseError& error) {
     if (error.get_exit_code() == static_cast<int>(CLI::ExitCodes::Success))
       return app_.exit(error);  // --help
-    print_error(fmt::format("{}\nRun '{} --help' for usage.", error.what(), app_.get_name()));
+    print_error(fmt::format("{}\nRun '{} --help' for usage.", usage_error(app_, error), app_.get_name()));
     return kBadArguments;
   } catch (const Failure& failure) {
     std::fflush(stdout);

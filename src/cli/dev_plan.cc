@@ -191,7 +191,13 @@ std::expected<DevPlan, std::string> make_plan(const DevOptions& options) {
   }
   // Beside the client's, as etcd's: a port of those that connections are given could be taken when it starts
   // again.
-  for (auto& node : plan->nodes) node.peer = ports.take(node.peer != 0 ? node.peer : node.client + 1U);
+  for (auto& node : plan->nodes) {
+    const std::uint32_t wanted = node.peer != 0 ? node.peer : node.client + 1U;
+    node.peer = ports.take(wanted);
+    if (node.peer != wanted)
+      plan->moved.push_back(
+          fmt::format("port {} is taken, so n{} listens for peers on {}", wanted, node.id, node.peer));
+  }
   for (const auto& node : plan->nodes) {
     if (node.client == 0 || node.peer == 0) return std::unexpected("no free port on 127.0.0.1");
   }

@@ -64,7 +64,7 @@ TEST_F(Plans, TellOfPortsThatAreTaken) {
   const auto moved = plan({.nodes = 1, .protocol = {}, .directory = {}, .port = port});
   ::close(taken);
   ASSERT_TRUE(moved) << moved.error();
-  ASSERT_EQ(moved->moved.size(), 1U);
+  ASSERT_FALSE(moved->moved.empty());  // the peer port beside the new one may be taken, too
   EXPECT_EQ(moved->moved.front(), "port " + std::to_string(port) + " is taken, so n1 listens on " +
                                       std::to_string(moved->nodes[0].client));
 }

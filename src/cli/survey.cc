@@ -14,6 +14,7 @@ namespace quorate::cli {
 namespace {
 
 constexpr std::chrono::seconds moment{1};
+constexpr std::size_t overview_columns = 80;
 
 std::optional<std::uint64_t> hex_number(const std::string& text) {
   std::uint64_t value = 0;
@@ -23,7 +24,7 @@ std::optional<std::uint64_t> hex_number(const std::string& text) {
 }
 
 void ask(const Command& command, Surveyed& one) {
-  one.error = "it has not told yet where clients reach it";
+  one.error = "the member has not published its client URLs yet";
   for (const auto& url : one.member.clienturls()) {
     if (const auto address = client::parse_endpoint(url); !address) {  // a socket file, say
       one.error = address.error();
@@ -61,7 +62,24 @@ std::string state_of(const Surveyed& one) {
   return one.status->leader() == one.member.id() ? "leader" : "follower";
 }
 
-// Each of them once.
+// A table, or a list if long names and addresses make the table too wide.
+std::string member_lines(const std::vector<Surveyed>& members) {
+  Table table({"NAME", "STATE", "DB SIZE", "APPLIED", "ENDPOINT"});
+  std::string list;
+  for (const auto& one : members) {
+    const std::string where = one.endpoint ? one.endpoint->text : "";
+    const std::string size = one.status ? human_bytes(static_cast<std::uint64_t>(one.status->dbsize())) : "";
+    const std::string applied = one.status ? std::to_string(one.status->raftappliedindex()) : "";
+    table.row({called(one.member), state_of(one), size, applied, where});
+    list += fmt::format("{}: {}", called(one.member), state_of(one));
+    if (one.status) list += fmt::format(", {}, applied {}", size, applied);
+    list += one.endpoint ? "\n  " + where + "\n" : "\n";
+  }
+  const std::string boxes = table.str();
+  return boxes.find('\n') <= overview_columns ? boxes : wrap_lines(list, overview_columns);
+}
+
+// Each version once.
 std::string versions(const std::vector<Surveyed>& members) {
   std::set<std::string> all;
   for (const auto& one : members) {
@@ -93,8 +111,10 @@ std::string Survey::missing_leader() const {
   const std::size_t needed = voters / 2 + 1;
   const std::string count =
       fmt::format("no leader: {} of {} members answer{}", answering, voters, answering == 1 ? "s" : "");
-  if (answering >= needed) return count + "; they are electing one, or do not reach each other";
-  return fmt::format("{}, and {} are needed. Start again, or make reachable: {}", count, needed,
+  if (answering >= needed)
+    return count +
+           "; they are electing one, or can not reach each other. Try again, then check the peer network";
+  return fmt::format("{}, and {} are needed. Start these members or check their network: {}", count, needed,
                      fmt::join(silent, ", "));
 }
 
@@ -103,31 +123,28 @@ bool Survey::all_answer() const {
 }
 
 std::string Survey::overview() const {
-  Table table({"NAME", "STATE", "DB SIZE", "APPLIED", "ENDPOINT"});
   std::string complaints;
   std::int64_t revision = 0;
   std::uint64_t term = 0;
   for (const auto& one : members) {
     const std::string name = called(one.member);
-    const std::string where = one.endpoint ? one.endpoint->text : "";
     if (!one.status) {
-      table.row({name, state_of(one), "", "", where});
       if (one.endpoint) complaints += fmt::format("{}: {}\n", name, one.error);
       continue;
     }
-    const auto& status = *one.status;
-    revision = std::max(revision, status.header().revision());
-    term = std::max(term, status.raftterm());
-    table.row({name, state_of(one), human_bytes(static_cast<std::uint64_t>(status.dbsize())),
-               std::to_string(status.raftappliedindex()), where});
-    for (const auto& error : status.errors()) complaints += fmt::format("{}: {}\n", name, error);
+    revision = std::max(revision, one.status->header().revision());
+    term = std::max(term, one.status->raftterm());
+    for (const auto& error : one.status->errors()) complaints += fmt::format("{}: {}\n", name, error);
   }
   const Surveyed* leads = leader();
   const std::string no_leader = missing_leader();
   if (!no_leader.empty()) complaints += "The cluster has " + no_leader + "\n";
-  return fmt::format("{}, term {}, revision {}, version {}\n{}{}",
-                     leads == nullptr ? std::string("no leader found") : "leader " + called(leads->member),
-                     term, revision, versions(members), table.str(), complaints);
+  const std::string heading =
+      fmt::format("{}, term {}, revision {}, version {}\n",
+                  leads == nullptr ? std::string("no leader found") : "leader " + called(leads->member), term,
+                  revision, versions(members));
+  return wrap_lines(heading, overview_columns) + member_lines(members) +
+         wrap_lines(complaints, overview_columns);
 }
 
 std::expected<Survey, client::Status> survey(const Command& command) {

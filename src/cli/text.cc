@@ -213,6 +213,21 @@ std::string fitting(std::string_view line, std::size_t columns) {
   return out;
 }
 
+std::string wrap_lines(std::string text, std::size_t columns) {
+  for (std::size_t begin = 0; begin < text.size();) {
+    std::size_t end = std::min(text.find('\n', begin), text.size());
+    if (end - begin > columns) {
+      const std::size_t first = text.find(' ', text.find_first_not_of(' ', begin));
+      if (first < end) {
+        end = text.rfind(' ', std::max(first, begin + columns));
+        text.replace(end, 1, "\n  ");
+      }
+    }
+    begin = end + 1;
+  }
+  return text;
+}
+
 std::string base64(std::string_view bytes) {
   constexpr std::string_view kDigits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
   std::string out;

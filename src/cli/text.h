@@ -41,6 +41,9 @@ class Table {
 // The beginning of a line that fits into so many columns; sequences that set colours take none, and are kept.
 [[nodiscard]] std::string fitting(std::string_view line, std::size_t columns);
 
+// Breaks lines at spaces and indents their continuations. A word longer than `columns` stays whole.
+[[nodiscard]] std::string wrap_lines(std::string text, std::size_t columns);
+
 // A message as etcdctl prints it: proto field names, numbers as numbers, bytes in base64, enums as numbers,
 // defaults left out. (The JSON gateway's form differs: 64-bit numbers are strings there.)
 [[nodiscard]] std::string json(const google::protobuf::Message& message);
