@@ -48,14 +48,14 @@ int wait(Command& command, const std::string& name) {
 }  // namespace
 
 int barrier(std::vector<std::string> args) {
-  Command command("barrier", "Have others wait until they may go on.", R"(EXAMPLES
+  Command command("barrier", "Make other processes wait until a barrier is released.", R"(EXAMPLES
   quorate barrier hold migration
   quorate barrier wait migration && ./start.sh     on any number of machines: returns when it is released
   quorate barrier release migration)");
   std::string name;
-  for (const auto& [verb, help, run] : {std::tuple("hold", "Keep others from going on.", &hold),
-                                        std::tuple("wait", "Wait for the release.", &wait),
-                                        std::tuple("release", "Let all go on.", &release)}) {
+  for (const auto& [verb, help, run] :
+       {std::tuple("hold", "Hold the barrier.", &hold), std::tuple("wait", "Wait for the release.", &wait),
+        std::tuple("release", "Release the barrier.", &release)}) {
     command.sub(verb, help, [&command, &name, run = run] { return run(command, name); })
         .add_option("name", name, "the barrier, which is a key")
         ->required();

@@ -41,8 +41,7 @@ struct BenchOptions {
     app.add_option("--streams", load.streams, "calls in flight on each connection")
         ->capture_default_str()
         ->check(CLI::Range(1, 100000));
-    app.add_option("--rate", load.rate,
-                   "operations a second, whatever the server does; 0: as fast as it answers")
+    app.add_option("--rate", load.rate, "requests per second; 0: as fast as the server answers")
         ->check(CLI::NonNegativeNumber);
     app.add_option("--duration", duration, "how long to measure")->capture_default_str();
     app.add_option("--warm-up", warm_up, "how long to run before measuring")->capture_default_str();
@@ -53,15 +52,15 @@ struct BenchOptions {
     app.add_option("--value-size", load.workload.value_size, "bytes")
         ->capture_default_str()
         ->check(CLI::Range(0, 1500000));
-    app.add_option("--key-prefix", load.workload.prefix, "before the ten digits of a key")
+    app.add_option("--key-prefix", load.workload.prefix, "text in front of each key's ten digits")
         ->capture_default_str();
-    app.add_option("--seed", load.workload.seed, "of the choice of keys and operations")
+    app.add_option("--seed", load.workload.seed, "random seed for keys and operations")
         ->capture_default_str();
     app.add_option("--pids", pids,
                    "the servers' process IDs, comma-separated: their CPU and memory are reported");
     app.add_flag("--leader", leader_only, "send everything to the leader");
     app.add_flag("--prefill,!--no-prefill", prefill,
-                 "put every key once before, or not (implied when the mix only reads)");
+                 "put every key before measuring (the default if the mix only reads)");
   }
 
   void resolve() {
@@ -115,7 +114,7 @@ std::vector<client::Endpoint> leaders(const Command& command) {
     const auto status = command.connect({endpoint})->call(client::rpc::status, pb::StatusRequest());
     if (status && status->leader() == status->header().member_id()) return {endpoint};
   }
-  throw Failure{kError, "none of the endpoints is the leader; give all of them"};
+  throw Failure{kError, "none of the endpoints is the leader; list all members in --endpoints"};
 }
 
 // CPU and memory over the measured time.

@@ -48,7 +48,8 @@ int add(Command& command, const std::string& name, std::int64_t amount) {
     const Count count = read(*client, name);
     std::int64_t sum = 0;
     if (__builtin_add_overflow(count.value, amount, &sum))
-      throw Failure{kError, fmt::format("{} is at {}: no counter goes further", name, count.value)};
+      throw Failure{kError,
+                    fmt::format("{} is at {}, and the sum would overflow 64 bits", name, count.value)};
     if (!write(*client, name, count, sum)) continue;
     print(std::to_string(sum) + "\n");
     return kOk;
@@ -58,7 +59,7 @@ int add(Command& command, const std::string& name, std::int64_t amount) {
 }  // namespace
 
 int counter(std::vector<std::string> args) {
-  Command command("counter", "A number that many may add to: nothing is lost, and each gets another result.",
+  Command command("counter", "A shared counter. Each addition is atomic.",
                   R"(The number is the value of the key NAME, in digits; without one, it is 0.
 
 EXAMPLES
@@ -68,7 +69,7 @@ EXAMPLES
   std::string name;
   std::int64_t amount = 1;
   auto& more =
-      command.sub("add", "Add to it, and print the sum.", [&] { return add(command, name, amount); });
+      command.sub("add", "Add to the counter and print the sum.", [&] { return add(command, name, amount); });
   more.add_option("name", name, "the counter, which is a key")->required();
   more.add_option("amount", amount, "how much")->capture_default_str();
   auto& get = command.sub("get", "Print it.", [&] {

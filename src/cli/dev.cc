@@ -336,24 +336,24 @@ void catch_signals() {
 }  // namespace
 
 int dev(std::vector<std::string> args) {
-  CLI::App app("Start a local cluster: every node a process of its own, on 127.0.0.1.", "quorate dev");
+  CLI::App app("Start a local cluster on 127.0.0.1, with one process per node.", "quorate dev");
   app.footer(dev_notes);
   app.formatter(std::make_shared<HelpPage>());
   DevOptions options;
-  app.add_option("--nodes,-n", options.nodes, "how many (3)")->check(CLI::Range(1, 9))->type_name("N");
+  app.add_option("--nodes,-n", options.nodes, "number of nodes (3)")->check(CLI::Range(1, 9))->type_name("N");
   app.add_option("--protocol", options.protocol, "the consensus protocol (raft); see quorate version")
       ->type_name("NAME");
-  app.add_option("--model", options.model, "the data model, and whose clients it serves (etcd); or zookeeper")
+  app.add_option("--model", options.model, "the data model and client protocol (etcd)")
       ->check(CLI::IsMember(server::data_model_names()))
       ->type_name("NAME");
-  app.add_option("--data", options.directory, "where everything is kept (data)")->type_name("DIR");
+  app.add_option("--data", options.directory, "data directory (data)")->type_name("DIR");
   app.add_option("--port", options.port,
                  "the first client port, P (2379, or ZooKeeper's 2181); the others follow at P+20000 and "
                  "P+30000, or where a port is free")
       ->check(CLI::Range(1, 65535))
       ->type_name("P");
   app.add_flag("--tls", options.tls,
-               "encrypt what clients and nodes say; clients trust DIR/tls/cert.pem, which is made for it");
+               "use TLS for clients and peers, with a generated certificate in DIR/tls/cert.pem");
   if (const auto ended = ended_by_words(app, std::move(args))) return *ended;
   if (!options.protocol.empty()) {
     if (auto known = registry::find(options.protocol); !known) {

@@ -198,18 +198,18 @@ constexpr const char* kClusterHelp = "every member of the cluster, not only --en
 }  // namespace
 
 int endpoint(std::vector<std::string> args) {
-  Command command("endpoint", "Ask each server by itself: status, health, hashkv.", R"(EXAMPLES
+  Command command("endpoint", "Query each server: status, health, hashkv.", R"(EXAMPLES
   quorate endpoint status --cluster -w table
   quorate endpoint health --cluster             status 1 if any cannot reach a quorum
   quorate endpoint hashkv --cluster             equal numbers: equal contents at that revision)");
   Target target;
   std::int64_t revision = 0;
-  auto& status_app = command.sub("status", "Version, size, leader, term and index of each.", [&] {
+  auto& status_app = command.sub("status", "Show each server's version, size, leader, term and index.", [&] {
     return show_status(command, target.endpoints(command), command.format());
   });
-  auto& health_app = command.sub("health", "Whether each can serve.",
+  auto& health_app = command.sub("health", "Check that each server reaches a quorum.",
                                  [&] { return show_health(command, target.endpoints(command)); });
-  auto& hash_app = command.sub("hashkv", "A hash of each one's contents.",
+  auto& hash_app = command.sub("hashkv", "Show a hash of each server's contents.",
                                [&] { return show_hash(command, target.endpoints(command), revision); });
   for (auto* app : {&status_app, &health_app, &hash_app})
     app->add_flag("--cluster", target.whole_cluster, kClusterHelp);
@@ -219,8 +219,8 @@ int endpoint(std::vector<std::string> args) {
 
 int status(std::vector<std::string> args) {
   Command command("status", "The state of every member of the cluster.", R"(EXAMPLES
-  quorate status                                who leads, who does not answer; status 1 if somebody does not
-  quorate status -w table                       with all that 'endpoint status' tells
+  quorate status                                exit status 1 if a member is down or none leads
+  quorate status -w table                       all columns of 'endpoint status'
   quorate status --json)");
   return command.run(std::move(args), [&]() -> int {
     if (!command.format_chosen()) {
@@ -264,8 +264,8 @@ int alarm(std::vector<std::string> args) {
     return kOk;
   };
   const auto list = [&] { return expect(command.connect()->call(client::rpc::alarm, pb::AlarmRequest())); };
-  command.sub("list", "Show them.", [&] { return show(list()); });
-  command.sub("disarm", "Clear them.", [&] {  // each is of a member and a type
+  command.sub("list", "Show the alarms.", [&] { return show(list()); });
+  command.sub("disarm", "Clear all alarms.", [&] {  // each is of a member and a type
     auto disarmed = list();
     const auto raised = disarmed.alarms();
     disarmed.clear_alarms();

@@ -25,16 +25,15 @@ constexpr Idle without_effect[] = {
     {"--backend-bbolt-freelist-type,--experimental-backend-bbolt-freelist-type", "there is no bbolt here"},
     {"--bootstrap-defrag-threshold-megabytes,--experimental-bootstrap-defrag-threshold-megabytes",
      "space is given back as the node runs"},
-    {"--client-cert-file", "the server is no client of its own"},
-    {"--client-key-file", "the server is no client of its own"},
+    {"--client-cert-file", "the server does not connect to itself"},
+    {"--client-key-file", "the server does not connect to itself"},
     {"--compact-hash-check-time,--experimental-compact-hash-check-time",
      "a digest of the state is kept with every write"},
     {"--experimental-compact-hash-check-enabled", "a digest of the state is kept with every write"},
-    {"--compaction-batch-limit,--experimental-compaction-batch-limit",
-     "compaction goes on beside the service"},
+    {"--compaction-batch-limit,--experimental-compaction-batch-limit", "compaction runs in the background"},
     {"--compaction-sleep-interval,--experimental-compaction-sleep-interval",
-     "compaction goes on beside the service"},
-    {"--disable-log-sampling", "no line of the log is left out"},
+     "compaction runs in the background"},
+    {"--disable-log-sampling", "the log is never sampled"},
     {"--discovery-fallback", "there is no discovery"},
     {"--discovery-proxy", "there is no discovery"},
     {"--discovery-srv-name", "there is no discovery"},
@@ -72,19 +71,18 @@ constexpr Idle without_effect[] = {
     {"--peer-skip-client-san-verification,--experimental-peer-skip-client-san-verification",
      "names of a member that dials are not checked"},
     {"--snapshot-catchup-entries,--experimental-snapshot-catchup-entries",
-     "what a follower lacks is kept by bytes"},
-    {"--warning-apply-duration,--experimental-warning-apply-duration",
-     "the metrics tell how long things take"},
+     "the log kept for followers is limited in bytes"},
+    {"--warning-apply-duration,--experimental-warning-apply-duration", "the metrics report durations"},
     {"--warning-unary-request-duration,--experimental-warning-unary-request-duration",
-     "the metrics tell how long things take"},
+     "the metrics report durations"},
     {"--initial-election-tick-advance", "there are no ticks"},
     {"--log-package-levels", "there is one level; see --log-level"},
-    {"--logger", "there is one; see --log-format"},
+    {"--logger", "there is one logger; see --log-format"},
     {"--max-learners,--experimental-max-learners", "there may be any number of learners"},
     {"--max-snapshots", "one state, no snapshot files"},
     {"--max-wals", "segments are reused"},
     {"--memory-mlock,--experimental-memory-mlock", "memory is not locked; keep the machine from swapping"},
-    {"--metrics", "all of them are always there"},
+    {"--metrics", "all metrics are always on"},
     {"--pre-vote", "it is always on"},
     {"--proxy-dial-timeout", "there is no proxy mode"},
     {"--proxy-failure-wait", "there is no proxy mode"},
@@ -95,7 +93,7 @@ constexpr Idle without_effect[] = {
     {"--raft-write-timeout", "members ping each other"},
     {"--socket-reuse-address", "it is always on"},
     {"--socket-reuse-port", "one process serves a port"},
-    {"--unsafe-no-fsync", "what is acknowledged is on disk"},
+    {"--unsafe-no-fsync", "acknowledged writes are always synced"},
 };
 
 struct Refused {
@@ -160,43 +158,48 @@ void EtcdOptions::add_cluster_flags() {
         "URLS");
   value("--initial-advertise-peer-urls", flags.initial_advertise_peer_urls, "where members reach this one",
         "URLS");
-  value("--initial-cluster", flags.initial_cluster, "NAME=URL of every first member", "LIST");
+  value("--initial-cluster", flags.initial_cluster, "NAME=URL of every initial member", "LIST");
   value("--initial-cluster-token", flags.initial_cluster_token, "the cluster's name", "TOKEN");
-  value("--initial-cluster-state", flags.initial_cluster_state, "new, or existing: join it", "STATE");
+  value("--initial-cluster-state", flags.initial_cluster_state, "new, or existing to join a running cluster",
+        "STATE");
   value("--heartbeat-interval", flags.heartbeat_interval, "milliseconds (30)", "MS");
   value("--election-timeout", flags.election_timeout, "milliseconds (180)", "MS");
   value("--snapshot-count", flags.snapshot_count, "entries applied between flushes of the state", "N");
   value("--quota-backend-bytes", flags.quota_backend_bytes,
-        "of keys and values, all kept revisions; 0: 2 GiB, negative: no bound", "BYTES");
+        "size limit for keys and values of all kept revisions; 0: 2 GiB, negative: none", "BYTES");
   value("--auto-compaction-mode", flags.auto_compaction_mode, "periodic or revision", "MODE");
   value("--auto-compaction-retention", flags.auto_compaction_retention, "hours, a duration, or revisions",
         "N");
   value("--corrupt-check-time,--experimental-corrupt-check-time", flags.corrupt_check_time,
-        "the whole state is read and checked so often (0s: never)", "TIME");
-  flag("--experimental-initial-corrupt-check", flags.initial_corrupt_check, "and before clients are served");
+        "interval between checks of the whole state (0s: never)", "TIME");
+  flag("--experimental-initial-corrupt-check", flags.initial_corrupt_check,
+       "check the whole state before serving clients");
   flag("--strict-reconfig-check", flags.strict_reconfig_check,
        "refuse changes of members that would cost the majority (true)");
-  value("--feature-gates", flags.feature_gates, "InitialCorruptCheck=true says the same", "LIST");
+  value("--feature-gates", flags.feature_gates, "InitialCorruptCheck=true checks the state at startup",
+        "LIST");
   value("--log-outputs,--log-output", flags.log_outputs, "stderr, stdout or files", "LIST");
   value("--protocol", flags.protocol, "the consensus protocol (Quorate's own flag)", "NAME");
 }
 
 void EtcdOptions::add_limit_flags() {
-  value("--max-request-bytes", flags.max_request_bytes, "of one request (1572864)", "N");
+  value("--max-request-bytes", flags.max_request_bytes, "size limit of a request (1572864)", "N");
   value("--max-txn-ops", flags.max_txn_ops, "operations of one transaction (128)", "N");
   value("--max-concurrent-streams", flags.max_concurrent_streams, "calls in flight on a connection (4096)",
         "N");
-  value("--grpc-keepalive-min-time", flags.grpc_keepalive_min_time, "clients may not ping more often (0s)",
-        "TIME");
-  value("--grpc-keepalive-interval", flags.grpc_keepalive_interval, "silent clients are pinged after (2h)",
-        "TIME");
-  value("--grpc-keepalive-timeout", flags.grpc_keepalive_timeout, "and given up after (20s)", "TIME");
+  value("--grpc-keepalive-min-time", flags.grpc_keepalive_min_time,
+        "minimum time between a client's pings (0s)", "TIME");
+  value("--grpc-keepalive-interval", flags.grpc_keepalive_interval,
+        "ping a client that was silent for this long (2h)", "TIME");
+  value("--grpc-keepalive-timeout", flags.grpc_keepalive_timeout,
+        "how long to wait for the answer to a ping (20s)", "TIME");
   value("--watch-progress-notify-interval,--experimental-watch-progress-notify-interval",
-        flags.watch_progress_notify_interval, "of watchers that ask for progress (10m)", "TIME");
-  value("--auth-token", flags.auth_token, "of users: simple, or jwt,sign-method=...,priv-key=FILE (simple)",
+        flags.watch_progress_notify_interval, "interval of progress notifications to watchers (10m)", "TIME");
+  value("--auth-token", flags.auth_token, "token type: simple, or jwt,sign-method=...,priv-key=FILE (simple)",
         "KIND");
-  value("--auth-token-ttl", flags.auth_token_ttl, "seconds that a simple one lasts unused (300)", "N");
-  value("--bcrypt-cost", flags.bcrypt_cost, "of users' passwords; one more takes twice as long (10)", "N");
+  value("--auth-token-ttl", flags.auth_token_ttl, "seconds until an unused simple token expires (300)", "N");
+  value("--bcrypt-cost", flags.bcrypt_cost, "cost of hashing a password; each step doubles the time (10)",
+        "N");
   flag("--enable-grpc-gateway", flags.enable_grpc_gateway, "the JSON gateway (true)");
   value("--host-whitelist", flags.host_whitelist, "names that plain HTTP requests may be addressed to (*)",
         "LIST");
@@ -206,31 +209,32 @@ void EtcdOptions::add_limit_flags() {
 void EtcdOptions::add_tls_flags() {
   value("--cert-file", flags.client_tls.cert_file, "TLS certificate for clients", "FILE");
   value("--key-file", flags.client_tls.key_file, "its key", "FILE");
-  value("--trusted-ca-file", flags.client_tls.trusted_ca_file, "who signs clients' certificates", "FILE");
-  flag("--auto-tls", flags.client_tls.automatic, "TLS for clients with a certificate made on the spot");
+  value("--trusted-ca-file", flags.client_tls.trusted_ca_file, "CA that signs client certificates", "FILE");
+  flag("--auto-tls", flags.client_tls.automatic, "TLS for clients with a self-signed certificate");
   flag("--client-cert-auth", flags.client_tls.client_cert_auth, "clients must show a certificate");
   value("--client-crl-file", flags.client_tls.crl_file, "revoked certificates of clients", "FILE");
   value("--client-cert-allowed-cn", flags.client_tls.allowed_cn, "the CNs clients' certificates may have",
         "LIST");
   value("--client-cert-allowed-hostname", flags.client_tls.allowed_hostname,
-        "names of which clients' certificates must be valid for one", "LIST");
+        "a client certificate must be valid for one of these names", "LIST");
   value("--peer-cert-file", flags.peer_tls.cert_file, "TLS certificate for other members", "FILE");
   value("--peer-key-file", flags.peer_tls.key_file, "its key", "FILE");
-  value("--peer-trusted-ca-file", flags.peer_tls.trusted_ca_file, "who signs members' certificates", "FILE");
+  value("--peer-trusted-ca-file", flags.peer_tls.trusted_ca_file, "CA that signs member certificates",
+        "FILE");
   flag("--peer-auto-tls", flags.peer_tls.automatic,
-       "TLS between members with certificates made on the spot: encrypted, not authenticated");
+       "TLS between members with self-signed certificates: encrypted, not authenticated");
   flag("--peer-client-cert-auth", flags.peer_tls.client_cert_auth, "members must show a certificate");
   value("--peer-crl-file", flags.peer_tls.crl_file, "revoked certificates of members", "FILE");
   value("--peer-cert-allowed-cn", flags.peer_tls.allowed_cn, "the CNs members' certificates may have",
         "LIST");
   value("--peer-cert-allowed-hostname", flags.peer_tls.allowed_hostname,
-        "names of which members' certificates must be valid for one", "LIST");
+        "a member certificate must be valid for one of these names", "LIST");
   value("--peer-client-cert-file", flags.peer_tls.client_cert_file,
-        "shown to members that are dialled, if not the above", "FILE");
+        "certificate for outgoing peer connections (--peer-cert-file)", "FILE");
   value("--peer-client-key-file", flags.peer_tls.client_key_file, "its key", "FILE");
   value("--self-signed-cert-validity", flags.self_signed_cert_validity,
-        "of certificates made on the spot, in years (1)", "N");
-  value("--cipher-suites", flags.cipher_suites, "of TLS, by IANA's names", "LIST");
+        "years that a self-signed certificate is valid (1)", "N");
+  value("--cipher-suites", flags.cipher_suites, "TLS cipher suites, by IANA name", "LIST");
   value("--tls-min-version", flags.tls_min_version, "TLS1.2 or TLS1.3 (TLS1.2)", "VERSION");
   value("--tls-max-version", flags.tls_max_version, "TLS1.2 or TLS1.3", "VERSION");
 }

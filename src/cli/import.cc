@@ -70,10 +70,9 @@ int begin_node(const Command& command, const CLI::App& app, ImportOptions& optio
 
 int import_from_etcd(const Command& command, const CLI::App& app, ImportOptions& options) {
   if (names_node(app) == !options.to.empty()) {
-    throw Failure{
-        kBadArguments,
-        "say what to make of it: the data of a node (--config FILE, or --name and --data-dir), or a "
-        "snapshot (--to FILE)"};
+    throw Failure{kBadArguments,
+                  "name the output: a node's data directory (--config FILE, or --name and --data-dir), or a "
+                  "snapshot (--to FILE)"};
   }
   if (options.to.empty()) return begin_node(command, app, options);
   const auto taken = save(options.directories, options.to);

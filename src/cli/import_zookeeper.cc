@@ -75,8 +75,9 @@ void add_zookeeper_import(Command& command) {
   auto& app = command.sub("zookeeper", "Take over from ZooKeeper.",
                           [&command, options] { return run(command, *options); });
   app.add_option("directory", options->directories, "its servers' data directories (dataDir)")->required();
-  app.add_option("--log-dir", options->logs, "their dataLogDir, where that is another")->type_name("DIR");
-  app.add_option("--config,-c", options->node.config, "the node's configuration: a zoo.cfg, or our own")
+  app.add_option("--log-dir", options->logs, "their dataLogDir, if it differs from dataDir")
+      ->type_name("DIR");
+  app.add_option("--config,-c", options->node.config, "the node's configuration: a zoo.cfg or a TOML file")
       ->type_name("FILE")
       ->required();
   app.add_option("--keyspace", options->node.keyspace, "which of its keyspaces, if there are several")

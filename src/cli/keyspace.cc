@@ -77,17 +77,17 @@ int set_keyspace(Command& command, const std::string& name, const std::string& p
 int keyspace(std::vector<std::string> args) {
   Command command("keyspace", "The keyspaces of a node: list, show, set.", R"(EXAMPLES
   quorate keyspace list -w table
-  quorate keyspace show default                 also the protocols it had, and those it may have
+  quorate keyspace show default                 with its former and available protocols
   quorate keyspace set default --protocol paxos
-                                                goes on under it, at all members, while clients are served)");
+                                                switch all members while they serve clients)");
   std::string name;
   std::string protocol;
   command.sub("list", "Show the keyspaces and their protocols.", [&] { return list_keyspaces(command); });
   auto& show_app = command.sub("show", "Show one.", [&] { return show_keyspace(command, name); });
   auto& set_app =
       command.sub("set", "Change its protocol.", [&] { return set_keyspace(command, name, protocol); });
-  for (auto* app : {&show_app, &set_app}) app->add_option("name", name, "of the keyspace")->required();
-  set_app.add_option("--protocol", protocol, "the one that carries it from now on")->required();
+  for (auto* app : {&show_app, &set_app}) app->add_option("name", name, "the keyspace")->required();
+  set_app.add_option("--protocol", protocol, "the new protocol")->required();
   return command.run(std::move(args));
 }
 

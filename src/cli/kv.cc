@@ -100,7 +100,7 @@ int del(std::vector<std::string> args) {
 }
 
 int compaction(std::vector<std::string> args) {
-  Command command("compaction", "Forget the history before a revision.", R"(EXAMPLES
+  Command command("compaction", "Discard the history before a revision.", R"(EXAMPLES
   quorate compaction 1000                       reads and watches from before 1000 fail from now on)");
   std::int64_t revision = 0;
   bool physical = false;

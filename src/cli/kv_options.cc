@@ -48,15 +48,14 @@ void KeyOptions::resolve(std::string* key_out, std::string* range_end_out) const
 void GetOptions::define(CLI::App& app) {
   keys.define(app);
   app.add_option("--rev", rev, "as of this revision")->type_name("REVISION");
-  app.add_option("--limit", limit, "at most so many keys; 0: all")->type_name("N");
+  app.add_option("--limit", limit, "maximum number of keys; 0: all")->type_name("N");
   app.add_option("--order", order, "ASCEND or DESCEND")->type_name("ORDER");
   app.add_option("--sort-by", sort_by, "CREATE, KEY, MODIFY, VALUE or VERSION")->type_name("FIELD");
-  app.add_option("--consistency", consistency,
-                 "l: linearizable; s: serializable, what this node has, perhaps stale")
+  app.add_option("--consistency", consistency, "l: linearizable; s: serializable (local, possibly stale)")
       ->capture_default_str()
       ->type_name("l|s");
   app.add_flag("--keys-only", keys_only, "no values");
-  app.add_flag("--print-value-only", print_value_only, "no keys (simple format)");
+  app.add_flag("--print-value-only", print_value_only, "print values without keys (simple format)");
   app.add_flag("--count-only", count_only, "only the number of keys");
   app.add_option("--min-mod-rev", min_mod_rev, "leave out keys last changed before this revision")
       ->type_name("REVISION");
@@ -103,10 +102,10 @@ pb::RangeRequest GetOptions::request() const {
 void PutOptions::define(CLI::App& app) {
   app.add_option("key", key, "the key")->required();
   value_given = app.add_option("value", value, "the value; without it, standard input is read to its end");
-  app.add_option("--lease", lease, "lease ID (hexadecimal) the key lives with")->type_name("ID");
-  app.add_flag("--prev-kv", prev_kv, "show what was there before");
-  app.add_flag("--ignore-value", ignore_value, "keep the value there is");
-  app.add_flag("--ignore-lease", ignore_lease, "keep the lease there is");
+  app.add_option("--lease", lease, "attach the key to this lease (hexadecimal ID)")->type_name("ID");
+  app.add_flag("--prev-kv", prev_kv, "show the previous key and value");
+  app.add_flag("--ignore-value", ignore_value, "keep the current value");
+  app.add_flag("--ignore-lease", ignore_lease, "keep the current lease");
 }
 
 pb::PutRequest PutOptions::request(const std::function<std::string()>& read_value) const {
@@ -125,7 +124,7 @@ pb::PutRequest PutOptions::request(const std::function<std::string()>& read_valu
 
 void DelOptions::define(CLI::App& app) {
   keys.define(app);
-  app.add_flag("--prev-kv", prev_kv, "show what was deleted");
+  app.add_flag("--prev-kv", prev_kv, "show the deleted keys and values");
 }
 
 pb::DeleteRangeRequest DelOptions::request() const {

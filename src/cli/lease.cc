@@ -161,13 +161,13 @@ int lease(std::vector<std::string> args) {
   bool keys = false;
   bool once = false;
   auto& grant_app = command.sub("grant", "Make a lease.", [&] { return grant(command, ttl, wanted); });
-  grant_app.add_option("ttl", ttl, "seconds it lasts without renewal")->required();
+  grant_app.add_option("ttl", ttl, "seconds until the lease expires unless it is renewed")->required();
   grant_app.add_option("--id", wanted, "the ID to give it (hexadecimal); else the server chooses");
   auto& revoke_app =
       command.sub("revoke", "End a lease and delete its keys.", [&] { return revoke(command, id); });
-  auto& ttl_app =
-      command.sub("timetolive", "What is left of a lease.", [&] { return time_to_live(command, id, keys); });
-  ttl_app.add_flag("--keys", keys, "and the keys attached to it");
+  auto& ttl_app = command.sub("timetolive", "Show the remaining time of a lease.",
+                              [&] { return time_to_live(command, id, keys); });
+  ttl_app.add_flag("--keys", keys, "also show the attached keys");
   command.sub("list", "All leases.", [&] { return list_leases(command); });
   auto& alive_app = command.sub("keep-alive", "Renew a lease until interrupted.",
                                 [&] { return keep_alive(command, id, once); });

@@ -294,7 +294,7 @@ std::vector<std::string> take_command(std::vector<std::string>& args) {
 int lock(std::vector<std::string> args) {
   Command command(
       "lock", "Hold a lock until interrupted, or while a command runs.",
-      R"(The lock is free again when this ends, however it ends: at the latest when its lease does.
+      R"(The lock is released when this process ends. After a crash it is released when its lease expires.
 
 EXAMPLES
   quorate lock nightly                          prints the key when it has the lock; Ctrl-C frees it
@@ -305,7 +305,7 @@ EXAMPLES
   std::int64_t ttl = 10;
   auto execute = take_command(args);
   command.app().add_option("name", name, "the lock")->required();
-  command.app().add_option("command", program, "a command without arguments; use -- for one with");
+  command.app().add_option("command", program, "the command to run; put -- in front if it has arguments");
   command.app()
       .add_option("--ttl", ttl, "seconds until the lock is free if this process dies")
       ->capture_default_str();
@@ -318,13 +318,13 @@ EXAMPLES
 int elect(std::vector<std::string> args) {
   Command command("elect", "Stand for election until interrupted, or watch one.", R"(EXAMPLES
   quorate elect primary node-a                  prints the key and the proposal once elected
-  quorate elect --listen primary                prints who is elected, again at every change)");
+  quorate elect --listen primary                prints the leader at every change)");
   std::string name;
   std::string proposal;
   bool listening = false;
   std::int64_t ttl = 60;
   command.app().add_option("name", name, "the election")->required();
-  command.app().add_option("proposal", proposal, "what to announce when elected");
+  command.app().add_option("proposal", proposal, "the value to announce when elected");
   command.app().add_flag("-l,--listen", listening, "only observe");
   command.app()
       .add_option("--ttl", ttl, "seconds until the next one is elected if this process dies")

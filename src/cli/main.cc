@@ -14,14 +14,14 @@ namespace quorate::cli {
 namespace {
 
 constexpr ClientVerb server_verbs[] = {
-    {"dev", "a local cluster to try things with", &dev},
-    {"serve", "one node of a cluster", &serve},
+    {"dev", "start a local cluster", &dev},
+    {"serve", "run one node of a cluster", &serve},
     {"key", "a node's public key", &node_key},
 };
 constexpr ClientVerb other_verbs[] = {
-    {"sim", "run a protocol through simulated faults, and judge it", &sim},
+    {"sim", "check a protocol under simulated faults", &sim},
     {"lab", "see, compare and choose protocols", &lab},
-    {"version", "what this program is", &version},
+    {"version", "show the version, protocols and data models", &version},
 };
 
 void print_usage(std::FILE* out) {

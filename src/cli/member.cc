@@ -152,7 +152,7 @@ int member(std::vector<std::string> args) {
   bool learner = false;
   command.sub("list", "Show the members.", [&] { return list_members(command); });
   auto& add_app = command.sub("add", "Add a member.", [&] { return add(command, name, urls, learner); });
-  add_app.add_option("name", name, "its name")->required();
+  add_app.add_option("name", name, "the new member's name")->required();
   add_app.add_flag("--learner", learner, "as a learner: no vote until promoted");
   auto& remove_app = command.sub("remove", "Remove a member.", [&] { return remove(command, id); });
   auto& update_app =

@@ -79,7 +79,7 @@ int take_item(Command& command, const std::string& name, bool wait) {
 
 int queue(std::vector<std::string> args) {
   Command command(
-      "queue", "A queue that many may put into and take from: each item is taken once.",
+      "queue", "A shared queue. Each item is taken once.",
       R"(Items are taken in the order in which they were put. They are keys below NAME/, as the recipes of etcd's Go
 client keep them.
 
@@ -96,8 +96,8 @@ EXAMPLES
   put.add_option("value", value, "the item")->required();
   auto& take = command.sub("take", "Take the first item.", [&] { return take_item(command, name, wait); });
   take.add_option("name", name, "the queue")->required();
-  take.add_flag("--wait", wait, "until there is one");
-  auto& list = command.sub("list", "Show all items, the first one first.", [&] {
+  take.add_flag("--wait", wait, "wait for an item if the queue is empty");
+  auto& list = command.sub("list", "Show all items, oldest first.", [&] {
     print(show(expect(command.connect()->call(client::rpc::range, items(name))),
                {command.format(), command.hex()}));
     return kOk;

@@ -123,17 +123,17 @@ int role(std::vector<std::string> args) {
   auto& get_app = command.sub("get", "Show what a role permits.", [&] { return get(command, range.role); });
   command.sub("list", "Show all roles.", [&] { return list_roles(command); });
   auto& grant_app =
-      command.sub("grant-permission", "Permit something to a role.", [&] { return grant(command, range); });
+      command.sub("grant-permission", "Grant a permission to a role.", [&] { return grant(command, range); });
   auto& revoke_app =
-      command.sub("revoke-permission", "Take a permission back.", [&] { return revoke(command, range); });
+      command.sub("revoke-permission", "Revoke a permission.", [&] { return revoke(command, range); });
   for (auto* app : {&add_app, &delete_app, &get_app, &grant_app, &revoke_app})
     app->add_option("role", range.role, "the role's name")->required();
   grant_app.add_option("type", range.type, "read, write or readwrite")->required();
   for (auto* app : {&grant_app, &revoke_app}) {
-    app->add_option("key", range.key, "of this key")->required();
-    app->add_option("endkey", range.end, "of all from the key up to this one, without it");
-    app->add_flag("--prefix", range.prefix, "of all that begin with the key");
-    app->add_flag("--from-key", range.from_key, "of all from the key on");
+    app->add_option("key", range.key, "the key, or the start of a range")->required();
+    app->add_option("endkey", range.end, "end of the range (exclusive)");
+    app->add_flag("--prefix", range.prefix, "all keys with this prefix");
+    app->add_flag("--from-key", range.from_key, "all keys from this key on");
   }
   return command.run(std::move(args));
 }

@@ -43,7 +43,7 @@ const char* const notes = R"(A CONFIGURATION FILE
   docs/guide/configuration.md tells every key and every flag, docs/guide/tls.md how to make certificates.
 
 ENVIRONMENT
-  Each of etcd's flags has its variable: --data-dir is ETCD_DATA_DIR. A typed flag counts for more.
+  Each of etcd's flags has its variable: --data-dir is ETCD_DATA_DIR. A flag overrides its variable.
 
 SIGNALS
   SIGINT, SIGTERM: hand over leadership, end open requests, stop. A second one: stop at once.
@@ -65,11 +65,12 @@ class Serve {
     app_.formatter(std::make_shared<HelpPage>());
     app_.option_defaults()->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
     app_.add_option("--config,-c", file_, "TOML file; see below")->type_name("FILE");
-    app_.add_option("--config-file", yaml_, "etcd's YAML file; other flags and the environment do not count")
+    app_.add_option("--config-file", yaml_,
+                    "etcd's YAML file; other flags and the environment are then ignored")
         ->type_name("FILE")
         ->group("etcd's flags");
-    app_.add_flag("--version", version_, "tell the version, and end");
-    app_.add_option("--log-format", log_format_, "text (for people) or json (an object a line)")
+    app_.add_flag("--version", version_, "print the version and exit");
+    app_.add_option("--log-format", log_format_, "text, or json (one object per line)")
         ->check(CLI::IsMember({"text", "console", "json"}));
     app_.add_option("--log-level", log_level_, "debug, info, warn or error")
         ->check(CLI::IsMember({"debug", "info", "warn", "error", "panic", "fatal"}));

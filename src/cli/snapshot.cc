@@ -64,14 +64,13 @@ int snapshot(std::vector<std::string> args) {
   Command command("snapshot", "Copy the whole store into a file, and back.",
                   R"(save: the file appears under its name only when it is complete, checked and on disk.
 
-restore makes a node's data directory from the file: the beginning of a new cluster that holds what the file
-holds, with its revisions, history, leases and users, and knows nothing of the old cluster's members. It is run
-for every first member, from the same file, before they are started; members that join later get the state from
-them. The directory must not hold a node yet.
+restore creates the data directory of one member of a new cluster. Revisions, history, leases and users are
+kept. The old membership is not. Run it for every initial member, from the same file, before starting them.
+The directory must not hold a node yet.
 
 status checks the file and tells its hash, revision, keys (all versions) and size.
 
-The file is one of etcd's: etcdutl takes it, and what etcdctl saved from etcd is taken here.
+The file has etcd's format. etcdutl reads it, and Quorate reads etcd's snapshots.
 
 EXAMPLES
   quorate snapshot save backup.db
@@ -89,7 +88,7 @@ EXAMPLES
   restore_app = &command.sub("restore", "Make a node's data directory from a snapshot.",
                              [&] { return restore_snapshot(command, *restore_app, options); });
   add_restore_options(*restore_app, options);
-  auto& status_app = command.sub("status", "Check a snapshot and tell what it holds.",
+  auto& status_app = command.sub("status", "Check a snapshot and summarise it.",
                                  [&] { return snapshot_status(command, path); });
   status_app.add_option("path", path, "the file to read")->required();
   return command.run(std::move(args));

@@ -27,7 +27,7 @@ std::string not_whole(const std::string& path, const server::BackupStatus& statu
 server::BackupStatus status_of(const std::string& path, bool checked = true) {
   std::error_code error;
   if (std::filesystem::file_size(path, error) == 0 && !error)
-    throw Failure{kIo, path + " is empty: whatever should have written it has failed"};
+    throw Failure{kIo, path + " is empty: the program that wrote it failed. Take a new snapshot"};
   auto status = server::backup_status(path, checked);
   if (!status) throw Failure{kIo, status.error()};
   return std::move(*status);
@@ -47,15 +47,15 @@ void add_restore_options(CLI::App& app, RestoreOptions& options) {
   app.add_option("path", options.path, "the file to read")->required();
   add_node_options(app, options);
   app.add_flag("--incomplete", options.incomplete,
-               "take the live keys that are there of a snapshot that lacks something");
+               "restore the remaining live keys of an incomplete snapshot");
   app.add_flag("--skip-hash-check", options.skip_hash_check,
                "take a file without a checksum: a copy of etcd's member/snap/db");
   app.add_option("--bump-revision", options.bump_revision,
-                 "let revisions go on so much later: more than were written since the snapshot")
+                 "raise the revision by this amount; choose more than the writes since the snapshot")
       ->type_name("N")
       ->check(CLI::Range(std::int64_t{0}, std::int64_t{1} << 62U));
   app.add_flag("--mark-compacted", options.mark_compacted,
-               "with --bump-revision: end every watch and read that is older, so that clients begin anew");
+               "with --bump-revision: refuse older revisions, so that clients reload");
 }
 
 void add_node_options(CLI::App& app, RestoreOptions& options) {
@@ -86,13 +86,13 @@ bool names_node(const CLI::App& app) {
 
 int restore_snapshot(const Command& command, const CLI::App& app, const RestoreOptions& options) {
   if (!names_node(app))
-    throw Failure{kBadArguments, "say for which node: --config FILE, or --name and --data-dir"};
+    throw Failure{kBadArguments, "name the node: --config FILE, or --name and --data-dir"};
   if (options.mark_compacted != (options.bump_revision > 0))
     throw Failure{kBadArguments, "--bump-revision and --mark-compacted are given together, or neither is"};
   const server::Config config = configuration(options);
   const auto status = status_of(options.path, !options.skip_hash_check);
   if (!status.flaw.empty() && !options.incomplete)
-    throw Failure{kIo, not_whole(options.path, status) + ". With --incomplete what is there is restored"};
+    throw Failure{kIo, not_whole(options.path, status) + ". Use --incomplete to restore the remaining keys"};
   if (!status.sealed && !options.skip_hash_check)
     throw Failure{
         kIo, options.path +

@@ -18,7 +18,7 @@ blank line, the operations if not, a blank line.
   put KEY VALUE          the value as it is typed: put k {"a":1}
   del KEY
 
-What holds blanks stands in quotes as a whole: '...' is literal, "..." has escapes such as \n and \".
+Quote a whole word if it has spaces: '...' is literal, "..." has escapes such as \n and \".
 
 EXAMPLES
   printf 'create("seat") = "0"\n\nput seat ada\n\nget seat\n\n' | quorate txn

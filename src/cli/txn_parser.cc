@@ -175,7 +175,7 @@ std::expected<pb::TxnRequest, std::string> parse_txn(
     for (;;) {
       auto line = next_line();
       if (std::exchange(at_beginning, false)) {
-        if (!line) return "there is no transaction: nothing came in";
+        if (!line) return "there is no transaction: nothing came in. 'quorate help txn' shows the format";
         auto text = first_line(std::move(*line));
         if (!text) return text.error();
         line = std::move(*text);

@@ -127,9 +127,9 @@ int show_status(Command& command) {
 int user(std::vector<std::string> args) {
   Command command("user", "Users: add, delete, get, list, passwd, grant-role, revoke-role.", R"(EXAMPLES
   quorate user add root                         asks for the password
-  quorate user add ann --no-password            for who shows a certificate with this name
+  quorate user add ann --no-password            logs in by a certificate with this name
   quorate user grant-role ann readers
-  quorate auth enable                           from now on everybody must say who they are)");
+  quorate auth enable                           from now on clients must log in)");
   NewUser fresh;
   std::string role;
   bool detail = false;
@@ -164,22 +164,22 @@ int user(std::vector<std::string> args) {
   for (auto* app : {&grant_app, &revoke_app}) app->add_option("role", role, "the role's name")->required();
   for (auto* app : {&add_app, &passwd_app})
     app->add_flag("--interactive", fresh.interactive, "=false: the password comes on standard input");
-  add_app.add_option("--new-user-password", fresh.password, "the password, where others may see it");
-  add_app.add_flag("--no-password", fresh.none, "known by a certificate only");
-  get_app.add_flag("--detail", detail, "with what the roles permit");
+  add_app.add_option("--new-user-password", fresh.password, "the password (visible in the process list)");
+  add_app.add_flag("--no-password", fresh.none, "the user logs in by certificate only");
+  get_app.add_flag("--detail", detail, "also show the permissions of each role");
   return command.run(std::move(args));
 }
 
 int auth(std::vector<std::string> args) {
-  Command command("auth", "Whether clients must say who they are: enable, disable, status.", R"(EXAMPLES
+  Command command("auth", "Turn authentication on or off: enable, disable, status.", R"(EXAMPLES
   quorate user add root && quorate auth enable
   quorate auth disable --user root)");
-  command.sub("enable", "Ask everybody who they are; there must be a user root.",
+  command.sub("enable", "Require clients to log in. The user root must exist.",
               [&] { return enable(command); });
   command.sub("disable", "Serve anybody.", [&] {
     return tell(command, client::rpc::auth_disable, pb::AuthDisableRequest(), "Authentication Disabled\n");
   });
-  command.sub("status", "Show which it is.", [&] { return show_status(command); });
+  command.sub("status", "Show whether authentication is on.", [&] { return show_status(command); });
   return command.run(std::move(args));
 }
 

@@ -45,8 +45,7 @@ std::string models(const char* quote) {
 }  // namespace
 
 int version(std::vector<std::string> args) {
-  CLI::App app("What this program is: its version, the protocols and data models it has, and what built it.",
-               "quorate version");
+  CLI::App app("Show the version, protocols, data models and compiler.", "quorate version");
   app.formatter(std::make_shared<HelpPage>());
   bool json = false;
   app.add_flag("--json", json, "as a JSON object");

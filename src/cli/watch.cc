@@ -32,9 +32,8 @@ struct WatchOptions {
     keys.define(app);
     if (!key_required) app.get_option("key")->required(false);
     app.add_option("--rev", rev, "from this revision on; 0: from now on");
-    app.add_flag("--prev-kv", prev_kv, "show what was there before");
-    app.add_flag("--progress-notify", progress_notify,
-                 "tell now and then how far the watch is, when nothing happens");
+    app.add_flag("--prev-kv", prev_kv, "show the previous key and value");
+    app.add_flag("--progress-notify", progress_notify, "report the current revision while nothing changes");
     app.add_flag("--no-put", no_put, "only deletions");
     app.add_flag("--no-delete", no_delete, "only puts");
   }
@@ -290,16 +289,15 @@ int watch_interactively(Command& command) {
 }  // namespace
 
 int watch(std::vector<std::string> args) {
-  Command command(
-      "watch", "Show changes as they happen.",
-      R"(Goes on until interrupted, over lost connections, missing nothing and showing nothing twice.
+  Command command("watch", "Show changes as they happen.",
+                  R"(Runs until interrupted. It reconnects without missing or repeating an event.
 Ends with status 5 when the cluster cancels the watch, for instance because the revisions
 asked for are compacted away.
 
 EXAMPLES
   quorate watch greeting
   quorate watch --prefix users/ --prev-kv       old and new
-  quorate watch --prefix "" --rev 1             all that ever happened, then all that will
+  quorate watch --prefix "" --rev 1             the whole history, then new changes
   quorate watch greeting -- sh -c 'echo $ETCD_WATCH_KEY is now $ETCD_WATCH_VALUE'
                                                 run a command for each change
   quorate watch -i                              then type: watch KEY | watch --prefix KEY | progress)");

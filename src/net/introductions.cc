@@ -4,6 +4,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "core/id_text.h"
 #include "net/peer.h"
 #include "net/peers.h"
 
@@ -17,15 +18,15 @@ std::optional<Refuse> Peers::objection(const Hello& hello) const {
                                         std::to_string(hello.version));
   }
   if (hello.cluster != config_.cluster) {
-    return refuse(Refusal::cluster, "cluster id " + to_string(hello.cluster) + " instead of this node's " +
-                                        to_string(config_.cluster) + " (another token or initial cluster?)");
+    return refuse(Refusal::cluster, "cluster id " + to_hex(hello.cluster) + " instead of this node's " +
+                                        to_hex(config_.cluster) + " (another token or initial cluster?)");
   }
   if (hello.to != config_.self) {
-    return refuse(Refusal::wrong_node, "this is node " + to_string(config_.self) + ", not node " +
-                                           to_string(hello.to) + " (a wrong address in the list of peers?)");
+    return refuse(Refusal::wrong_node, "this is node " + to_hex(config_.self) + ", not node " +
+                                           to_hex(hello.to) + " (a wrong address in the list of peers?)");
   }
   if (hello.from == config_.self || hello.from.none()) {
-    return refuse(Refusal::duplicate, "node id " + to_string(hello.from) + " is this node's own");
+    return refuse(Refusal::duplicate, "node id " + to_hex(hello.from) + " is this node's own");
   }
   if (auto wrong = handler_.misfit(hello.from, hello.hosted))
     return refuse(Refusal::misfit, *std::move(wrong));
@@ -33,13 +34,13 @@ std::optional<Refuse> Peers::objection(const Hello& hello) const {
   const bool expected = known != peers_.end() && (known->second->wanted || known->second->in);
   const auto is_guest = [](const auto& each) { return !each.second->wanted && each.second->in; };
   if (!expected && static_cast<std::size_t>(std::ranges::count_if(peers_, is_guest)) >= config_.max_guests) {
-    return refuse(Refusal::busy, "node " + to_string(hello.from) +
-                                     " is no member as far as this node knows, and too many such are here");
+    return refuse(Refusal::busy, "node " + to_hex(hello.from) +
+                                     " is not a known member, and too many unknown nodes are connected");
   }
   if (known != peers_.end() && known->second->in && known->second->instance != hello.instance &&
       Connection::Clock::now() - known->second->in->last_received() < 2 * config_.ping_interval) {
-    return refuse(Refusal::duplicate, "node id " + to_string(hello.from) +
-                                          " is in use by another process at " + known->second->in->remote());
+    return refuse(Refusal::duplicate, "node id " + to_hex(hello.from) + " is in use by another process at " +
+                                          known->second->in->remote());
   }
   return std::nullopt;
 }
@@ -61,8 +62,8 @@ Control Peers::invitation(const Hello& hello) const {
     if (member.id == invite.you || !share_an_url(member.peer_urls, hello.peer_urls)) continue;
     if (!invite.you.none()) {
       return Refuse{Refusal::not_member,
-                    "keyspaces have the nodes " + to_string(invite.you) + " and " + to_string(member.id) +
-                        " at these peer URLs; remove the one that is no more (etcdctl member remove)"};
+                    "keyspaces have the nodes " + to_hex(invite.you) + " and " + to_hex(member.id) +
+                        " at these peer URLs; remove the obsolete member (etcdctl member remove)"};
     }
     invite.you = member.id;
   }
@@ -92,7 +93,7 @@ void Peers::on_hello(Connection& connection, const Hello& hello) {
   auto introduced = strangers_.extract(&connection);
   Peer& peer = peer_at(hello.from);
   if (!peer.wanted && !peer.in) {
-    spdlog::info("peer {}: not (yet) a member as far as this node knows; answering it", hello.from.value);
+    spdlog::info("peer {:x}: not (yet) a member as far as this node knows; answering it", hello.from.value);
   }
   forget(peer.in);
   peer.in = introduced.mapped();
@@ -124,9 +125,9 @@ void Peers::on_welcome(Connection& connection, Peer& peer, const Welcome& welcom
   if (welcome.version != protocol_version) {
     wrong = "it speaks peer protocol version " + std::to_string(welcome.version);
   } else if (welcome.cluster != config_.cluster) {
-    wrong = "it belongs to cluster " + to_string(welcome.cluster) + ", not " + to_string(config_.cluster);
+    wrong = "it belongs to cluster " + to_hex(welcome.cluster) + ", not " + to_hex(config_.cluster);
   } else if (welcome.from != peer.id) {
-    wrong = "it is node " + to_string(welcome.from);
+    wrong = "it is node " + to_hex(welcome.from);
   } else if (auto misfit = handler_.misfit(peer.id, welcome.hosted)) {
     wrong = *std::move(misfit);
   } else if (auto key = handler_.wrong_key(peer.id, connection.handshake().key, true)) {

@@ -163,7 +163,7 @@ void Peers::on_dialled(NodeId id, std::expected<std::unique_ptr<Stream>, std::st
 void Peers::retry_later(Peer& peer, const std::string& reason) {
   if (!peer.wanted) return;
   if (peer.last_reason != reason) {
-    spdlog::info("peer {}: not connected: {}", peer.id.value, reason);
+    spdlog::info("peer {:x}: not connected: {}", peer.id.value, reason);
     peer.last_reason = reason;
   }
   peer.retry.expires_after(peer.backoff);
@@ -181,7 +181,7 @@ void Peers::control(Connection& connection, Control message) {
   } else if (auto* proof = std::get_if<Proof>(&message)) {
     if (strangers_.contains(&connection)) on_proof(connection, *proof);
   } else if (!peer) {
-    closed(connection, "spoke before it said who it is");
+    closed(connection, "sent data before its handshake");
     connection.close();
   } else if (auto* challenge = std::get_if<Challenge>(&message)) {
     if (dialled) on_challenge(connection, *peer, *challenge);
@@ -246,7 +246,7 @@ void Peers::note_connected(Peer& peer) {
   const bool connected = peer.usable() != nullptr;
   if (connected == peer.connected) return;
   peer.connected = connected;
-  spdlog::info("peer {}: {}", peer.id.value, connected ? "connected" : "disconnected");
+  spdlog::info("peer {:x}: {}", peer.id.value, connected ? "connected" : "disconnected");
   handler_.connection_changed(peer.id, connected);
 }
 
@@ -296,7 +296,7 @@ void Peers::check_connections() {
   }
   for (auto& connection : slow) {
     connection->close();
-    closed(*connection, "did not say who it is in time");
+    closed(*connection, "did not finish the handshake in time");
   }
   for (auto& [since, connection] : parting_) {
     if (now - since >= config_.last_words) connection->close();

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/id_text.h"
+
 namespace quorate::replica {
 
 void Digests::lead(Instant now) {
@@ -59,7 +61,7 @@ std::vector<Digests::Difference> Digests::judge() {
   for (const auto& [node, digest] : told) {
     if (digest != right)
       differences.push_back(
-          {node, "the state of node " + to_string(node) + " differs from that of the others" + where});
+          {node, "the state of node " + to_hex(node) + " differs from that of the others" + where});
   }
   return differences;
 }

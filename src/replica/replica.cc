@@ -30,7 +30,7 @@ const char* to_string(Failure failure) {
     case Failure::invalid: return "not possible as asked";
     case Failure::timed_out: return "timed out, outcome unknown";
     case Failure::stopping: return "stopping";
-    case Failure::unhealthy: return "too few of those who are to vote answer";
+    case Failure::unhealthy: return "too few of the future voters answer";
     case Failure::unseconded:
       return "this member has voted for the change, which needs f + 1 votes: ask another member for the same";
   }
@@ -283,10 +283,9 @@ void Replica::on(Env& env, const rl::Restore& event) {
 
 void Replica::on(const rl::Rejoining& event) {
   common_.rejoining = !event.over;
-  common_.host.warn(common_.rejoining
-                        ? "its log was damaged here: this node votes for nobody until others have brought it "
-                          "what it lost"
-                        : "this node has again what it lost when its log was damaged");
+  common_.host.warn(common_.rejoining ? "its log was damaged here. This node does not vote until other "
+                                        "members have restored the lost entries"
+                                      : "this node has recovered the entries of its damaged log");
 }
 
 // Time.

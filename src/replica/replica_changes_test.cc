@@ -264,7 +264,7 @@ TEST(Replica, AVoterIsNotAddedWhereTooFewAnswer) {
   EXPECT_THAT(leader.outcomes, IsEmpty()) << "the third may yet answer";
   leader.pass(1200ms);
   EXPECT_EQ(leader.asked(), 0U);
-  EXPECT_THAT(leader.outcomes, ElementsAre("too few of those who are to vote answer"));
+  EXPECT_THAT(leader.outcomes, ElementsAre("too few of the future voters answer"));
 }
 
 TEST(Replica, AVoterIsAddedAsSoonAsEnoughAnswer) {
@@ -291,7 +291,7 @@ TEST(Replica, TheLeaderIsNotRemovedWhereTheRestIsDown) {
   leader.change(Leading::voters({2}));
   leader.pass(1200ms);
   EXPECT_EQ(leader.asked(), 0U);
-  EXPECT_THAT(leader.outcomes, ElementsAre("too few of those who are to vote answer"));
+  EXPECT_THAT(leader.outcomes, ElementsAre("too few of the future voters answer"));
 }
 
 TEST(Replica, ALearnerNeedsNobodysAnswerAndItsPromotionItsOwn) {
@@ -349,7 +349,7 @@ TEST(Replica, AForwardedChangeThatIsRefusedLaterIsRefusedForGood) {
   ASSERT_THAT(answers, SizeIs(2));
   EXPECT_TRUE(answers[0].second.accepted);
   for (const auto& [to, answer] : answers) follower.receive(1, answer);
-  EXPECT_THAT(follower.outcomes, ElementsAre("too few of those who are to vote answer"));
+  EXPECT_THAT(follower.outcomes, ElementsAre("too few of the future voters answer"));
 }
 
 // Who is told that a change is done may ask for the next one at once, though the log is not through with it.

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/id_text.h"
+
 namespace quorate::replica {
 
 namespace rl = replicated_log;
@@ -110,7 +112,7 @@ std::optional<rl::Restore> Snapshots::on_frame(Env& env, NodeId from, SnapshotCh
     return std::nullopt;
   }
   if (!taken->objection.empty())
-    common_.host.warn("refused the snapshot that node " + to_string(from) + " sent: " + taken->objection);
+    common_.host.warn("refused the snapshot that node " + to_hex(from) + " sent: " + taken->objection);
   if (!taken->silent) common_.send(from, taken->ack);
   if (receiver_.active()) common_.arm_tick(env);
   if (!taken->completed) return std::nullopt;

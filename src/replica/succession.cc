@@ -37,7 +37,7 @@ void Replica::generation_over(Env& env) {
   auto rest = catching_up_.take_rest();
   if (durable || (!rest.empty() && rest.back().index != begins.index)) rest.clear();
   if (!durable && rest.empty() && common_.lineage.last_entry() < begins.index)
-    return common_.halt("its log lacks entries that were told to be committed");
+    return common_.halt("its log lacks entries that were reported as committed");
   // Who comes late is not to lead: there is a leader by now.
   const bool late = durable || !rest.empty();
   const NodeId first = late && state.successor() == common_.config.self ? NodeId() : state.successor();

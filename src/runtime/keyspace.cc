@@ -5,6 +5,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "core/id_text.h"
 #include "replica/lineage.h"
 #include "runtime/clock.h"
 #include "runtime/node.h"
@@ -203,11 +204,11 @@ void Keyspace::leader_changed(NodeId leader, Epoch epoch) {
   if (leader_observer_) leader_observer_();
   if (in_turn) return;
   if (leader.none()) {
-    spdlog::info("keyspace {}: no leader, epoch {}", config_.name, epoch.value);
+    spdlog::info("keyspace {}: no leader, term {}", config_.name, epoch.value);
     return;
   }
-  spdlog::info("keyspace {}: {} leads in epoch {}", config_.name,
-               leader == config_.settings.self ? "this node" : "node " + to_string(leader), epoch.value);
+  spdlog::info("keyspace {}: {} leads in term {}", config_.name,
+               leader == config_.settings.self ? "this node" : "node " + to_hex(leader), epoch.value);
 }
 
 void Keyspace::generation_changed(const replica::Generation& generation) {

@@ -7,6 +7,7 @@
 #include <boost/asio/post.hpp>
 #include <spdlog/spdlog.h>
 
+#include "core/id_text.h"
 #include "runtime/clock.h"
 #include "runtime/restore.h"
 #include "runtime/time_slice.h"
@@ -91,15 +92,14 @@ std::expected<std::unique_ptr<Node>, std::string> Node::open(boost::asio::io_con
                                                              DataDirectory directory, NodeConfig config) {
   if (const auto& kept = directory.identity()) {
     if (kept->node != config.identity.node || kept->cluster != config.identity.cluster) {
-      return std::unexpected("data directory " + directory.path() + " belongs to node " +
-                             to_string(kept->node) + " of cluster " + to_string(kept->cluster) +
-                             ", not to node " + to_string(config.identity.node) + " of cluster " +
-                             to_string(config.identity.cluster));
+      return std::unexpected("data directory " + directory.path() + " belongs to node " + to_hex(kept->node) +
+                             " of cluster " + to_hex(kept->cluster) + ", not to node " +
+                             to_hex(config.identity.node) + " of cluster " + to_hex(config.identity.cluster));
     }
     if (kept->removed) {
       return std::unexpected(
-          "node " + to_string(kept->node) +
-          " was removed from the cluster for good, and the data directory " + directory.path() +
+          "node " + to_hex(kept->node) + " was removed from the cluster for good, and the data directory " +
+          directory.path() +
           " is of no more use to it. To take part again, add it as a new member (quorate member add, or "
           "etcdctl's) and start it with an empty data directory and join = true (--initial-cluster-state "
           "existing)");
@@ -358,7 +358,7 @@ void Node::tend() {
     bound_log();
     watch_space(true);
     for (auto& [id, keyspace] : keyspaces_) keyspace->tend();
-    for (const auto keyspace : removed_from(id())) left(keyspace, "it stands in the log");
+    for (const auto keyspace : removed_from(id())) left(keyspace, "the log records the removal");
     tend();
   });
 }

@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 
+#include "core/id_text.h"
 #include "runtime/holdings.h"
 #include "runtime/node.h"
 
@@ -78,8 +79,8 @@ net::Hosted Node::hosted() const {
 }
 
 std::optional<std::string> Node::misfit(NodeId peer, const net::Hosted& theirs) const {
-  const std::string here = "node " + to_string(id());
-  const std::string there = "node " + to_string(peer);
+  const std::string here = "node " + to_hex(id());
+  const std::string there = "node " + to_hex(peer);
   std::vector<std::string> own;
   std::vector<std::string> others;
   for (const auto& keyspace : theirs.keyspaces) others.push_back(keyspace.name);
@@ -126,7 +127,7 @@ void Node::met(NodeId peer, const net::Hosted& theirs) {
         theirs.keyspaces.end())
       continue;
     spdlog::warn(
-        "keyspace {}: node {} does not have it, and counts as a member of it that is down: add it to the "
+        "keyspace {}: node {:x} does not have it, and counts as a member of it that is down: add it to the "
         "configuration there",
         keyspace->name(), peer.value);
   }
@@ -138,14 +139,14 @@ std::expected<void, std::string> Node::all_able(const Keyspace& keyspace, const 
     const auto known = hosted_by_.find(member.id);
     if (known == hosted_by_.end()) {
       return std::unexpected(fmt::format(
-          "node {} has not been heard of since node {} started, so nobody knows whether it has {}: "
+          "node {:x} has not been heard of since node {:x} started, so nobody knows whether it has {}: "
           "start it, or remove it",
           member.id.value, id().value, ability));
     }
     const auto same = std::ranges::find(known->second.keyspaces, keyspace.name(), &net::HostedKeyspace::name);
     if (same == known->second.keyspaces.end() ||
         std::ranges::find(same->abilities, ability) == same->abilities.end()) {
-      return std::unexpected(fmt::format("node {} runs a release that does not have {}: upgrade it first",
+      return std::unexpected(fmt::format("node {:x} runs a release that does not have {}: upgrade it first",
                                          member.id.value, ability));
     }
   }
@@ -160,15 +161,15 @@ void Node::change_protocol(Keyspace& keyspace, const std::string& protocol, Prot
     if (member.id == id()) continue;
     const auto known = hosted_by_.find(member.id);
     if (known == hosted_by_.end()) {
-      return done(
-          std::unexpected(fmt::format("node {} has not been heard of since node {} started, so nobody knows "
-                                      "whether it could follow: start "
-                                      "it, or remove it",
-                                      member.id.value, id().value)));
+      return done(std::unexpected(
+          fmt::format("node {:x} has not been heard of since node {:x} started, so nobody knows "
+                      "whether it could follow: start "
+                      "it, or remove it",
+                      member.id.value, id().value)));
     }
     if (std::ranges::find(known->second.protocols, protocol) == known->second.protocols.end()) {
       return done(std::unexpected(
-          fmt::format("node {} runs a release that does not have the protocol {}: upgrade it first",
+          fmt::format("node {:x} runs a release that does not have the protocol {}: upgrade it first",
                       member.id.value, protocol)));
     }
   }

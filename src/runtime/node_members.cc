@@ -122,14 +122,14 @@ void Node::left(KeyspaceId id, const std::string& how_known) {
   const auto keyspace = keyspaces_.find(id);
   if (keyspace == keyspaces_.end() || !left_.insert(id).second) return;
   if (left_.size() == keyspaces_.size()) return leave(how_known);
-  spdlog::error("keyspace {}: it has removed this member, {}, for good ({}); it goes on with the others",
+  spdlog::error("keyspace {}: it has removed this member, {:x}, for good ({}); it goes on with the others",
                 keyspace->second->name(), this->id().value, how_known);
   update_peers();
 }
 
 void Node::leave(const std::string& how_known) {
   if (std::exchange(removed_, true)) return;
-  spdlog::critical("the cluster has removed this member, {}, for good ({}): this node stops", id().value,
+  spdlog::critical("the cluster has removed this member, {:x}, for good ({}): this node stops", id().value,
                    how_known);
   if (auto marked = directory_.mark_removed(); !marked) spdlog::warn("{}", marked.error());
   if (on_removed_) return on_removed_();

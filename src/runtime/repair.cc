@@ -55,7 +55,7 @@ std::expected<void, std::string> Node::begin_log_anew(const storage::WalConfig& 
   const auto saved = storage::Wal::salvage(*log_disk_, log);
   if (!saved) return refuse(saved.error().what);
   for (const auto& [id, members] : lost) {
-    if (!saved->records.contains(id)) return refuse("its log tells nothing of one of its keyspaces");
+    if (!saved->records.contains(id)) return refuse("its log has no record of one of its keyspaces");
   }
   auto kept = saved->records;
   for (const auto& keyspace : config_.keyspaces) {
@@ -91,8 +91,8 @@ std::expected<void, std::string> Node::begin_log_anew(const storage::WalConfig& 
   if (auto begun = storage::Wal::begin_anew(*log_disk_, log, *saved, contents); !begun)
     return std::unexpected(damage + ". A new log could not be begun: " + begun.error().what);
   spdlog::error(
-      "{}. REPAIR: a new log is begun, and what {} held is taken from the other members. What was damaged is "
-      "beside it, by the name of damaged; delete it when all is well",
+      "{}. REPAIR: a new log is begun. The other members restore the contents of {}. The damaged files are "
+      "kept under the name 'damaged'; delete them after the repair",
       damage, lost.empty() ? "the damaged one" : "the lost state and the log behind it");
   return {};
 }

@@ -45,7 +45,7 @@ tls::Settings read_tls(Section& section, const std::string& name) {
   });
   settings.verify = section.flag("require_certificate", !settings.ca.empty());
   if (settings.verify && settings.ca.empty()) {  // the system's CAs sign for everybody
-    section.missing("ca", "whose certificates are taken; or say require_certificate = false");
+    section.missing("ca", "the CA that signs accepted certificates; or set require_certificate = false");
   }
   section.finish();
   return settings;
@@ -90,7 +90,7 @@ void read_node(Section& section, Config& config) {
   read_peers(section, config);
   config.listen_peers = section.addresses("listen", config.peer_tls.has_value());
   if (config.id.none() && !config.join) {
-    section.missing("id", "a number from 1, the node's own among peers");
+    section.missing("id", "a number from 1 that identifies this node in peers");
   }
   const auto self = config.members.find(config.id);
   if (!config.join && !config.members.empty() && self == config.members.end()) {

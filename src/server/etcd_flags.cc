@@ -118,7 +118,7 @@ Or<void> set_members(const EtcdFlags& flags, Config& config) {
   auto set = set_first_members(flags, config);
   if (set || !flags.started_before) return set;
   config.members.clear();
-  config.notes.push_back("of no account, since this member started before: " + set.error());
+  config.notes.push_back("ignored, because this member started before: " + set.error());
   return {};
 }
 

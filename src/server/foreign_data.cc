@@ -42,16 +42,15 @@ std::string foreign_data(const Config& config) {
         log.parent_path() == data / "member" && fs::exists(data / "member" / "snap" / "db", ignored);
     if (state || has_file_like(log, "", ".wal")) {
       return "the directory " + (state ? (data / "member").string() : log.string()) +
-             " holds data of etcd. This takes over what is in it, and leaves it as it is: " +
-             import_command(config) +
+             " holds data of etcd. This command imports it without changing it: " + import_command(config) +
              (config.members.size() < 2 ? ""
-                                        : " (of several members, name the directories of all, and begin each "
-                                          "member with what comes of it: quorate import --help)");
+                                        : " (for a cluster, name the directories of all members and restore "
+                                          "each member from the result: quorate import --help)");
     }
   }
   if (has_file_like(data / "version-2", "snapshot.", "") || has_file_like(data / "version-2", "log.", "")) {
     return "the directory " + (data / "version-2").string() +
-           " holds data of ZooKeeper. This takes over what is in it, and leaves it as it is: quorate import "
+           " holds data of ZooKeeper. This command imports it without changing it: quorate import "
            "zookeeper " +
            config.data + " --config " + config.source +
            (config.members.size() < 2 ? "" : " (of several servers, name the directories of all)");

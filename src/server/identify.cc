@@ -11,6 +11,7 @@
 #include <spdlog/spdlog.h>
 
 #include "core/codec.h"
+#include "core/id_text.h"
 #include "net/join.h"
 #include "quorum/quorum.h"
 #include "registry/registry.h"
@@ -63,7 +64,7 @@ std::vector<Answer> ask_members(const Config& config, NodeId self, std::chrono::
 // It would vote a second time, and count for entries that it no longer has.
 std::unexpected<std::string> started_before(const Config& config, NodeId id) {
   return std::unexpected(
-      "member " + to_string(id) +
+      "member " + to_hex(id) +
       " has already been bootstrapped: it took part before, and what it promised then is not in "
       "the data directory " +
       config.data +
@@ -97,8 +98,7 @@ class Joining {
       if (!answer) {
         wait_for(answer.error());
       } else if (!is_mine(answer)) {
-        wait_for("the cluster has this node as " + to_string(answer->you) + ", not as " +
-                 to_string(config_.id));
+        wait_for("the cluster has this node as " + to_hex(answer->you) + ", not as " + to_hex(config_.id));
       } else if (!started.contains(answer->you)) {
         return joined(*answer);
       }
@@ -123,7 +123,7 @@ class Joining {
     for (const auto& member : members_may_lie(config_) ? invite.members : std::vector<net::Known>()) {
       if (member.id != invite.you) identity.sponsors[member.id].peer_urls = member.peer_urls;
     }
-    spdlog::info("joined cluster {} as node {}", identity.cluster.value, identity.node.value);
+    spdlog::info("joined cluster {:x} as node {:x}", identity.cluster.value, identity.node.value);
     return identity;
   }
 
@@ -188,8 +188,8 @@ Identified as_kept(const Config& config, const runtime::Identity& kept) {
     const bool same = kept.token == config.cluster && (config.join || config.id == kept.node);
     if (!same)
       spdlog::info(
-          "this is node {}, as its data directory says: what --initial-... flags say counts at the first "
-          "start only",
+          "this is node {:x}, as its data directory says. The --initial-... flags apply to the first start "
+          "only",
           kept.node.value);
     return kept;
   }

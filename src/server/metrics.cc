@@ -49,26 +49,26 @@ void write_node_metrics(std::string& out, const runtime::Node& node, const runti
   write_head(out, "quorate_bytes_on_disk", "gauge", "Bytes of log and state, of all keyspaces of the node.");
   fmt::format_to(std::back_inserter(out), "quorate_bytes_on_disk {}\n", node.bytes_on_disk());
   write_head(out, "quorate_low_on_space", "gauge",
-             "1 if the disk is so full that the node takes nothing new.");
+             "1 if the disk is so full that the node refuses new data.");
   fmt::format_to(std::back_inserter(out), "quorate_low_on_space {}\n", node.low_on_space() ? 1 : 0);
 
   const auto peers = node.peers();
-  write_per_peer(
-      out, peers, "etcd_network_active_peers", fmt::format("Local=\"{:x}\",Remote", node.id().value), "gauge",
-      "Whether a connection to the peer stands.", [](const Peer& peer) { return peer.connected ? 1 : 0; });
+  write_per_peer(out, peers, "etcd_network_active_peers",
+                 fmt::format("Local=\"{:x}\",Remote", node.id().value), "gauge",
+                 "1 if the peer is connected.", [](const Peer& peer) { return peer.connected ? 1 : 0; });
   write_per_peer(out, peers, "etcd_network_peer_sent_bytes_total", "To", "counter", "Bytes sent to the peer.",
                  [](const Peer& peer) { return peer.traffic.sent_bytes; });
   write_per_peer(out, peers, "etcd_network_peer_received_bytes_total", "From", "counter",
                  "Bytes received from the peer.",
                  [](const Peer& peer) { return peer.traffic.received_bytes; });
   write_per_peer(out, peers, "etcd_network_peer_sent_failures_total", "To", "counter",
-                 "Messages dropped: the peer was not connected, or too much waited for it.",
+                 "Messages dropped because the peer was disconnected or its queue was full.",
                  [](const Peer& peer) { return peer.traffic.dropped_frames; });
   write_per_peer(out, peers, "quorate_peer_round_trip_seconds", "To", "gauge",
-                 "The last measured time to the peer and back.",
+                 "Latest round-trip time to the peer.",
                  [](const Peer& peer) { return static_cast<double>(peer.round_trip.count()) / 1e6; });
   name = "etcd_network_peer_round_trip_time_seconds";
-  write_head(out, name, "histogram", "Times to the peer and back.");
+  write_head(out, name, "histogram", "Round-trip times to the peer.");
   for (const auto& peer : peers)
     write_durations(out, name, fmt::format("To=\"{:x}\"", peer.id.value), peer.round_trips);
 

@@ -82,7 +82,7 @@ void advertise_reachable(Config& config, const std::string& host) {
   for (auto& keyspace : config.keyspaces) {
     if (!replace_wildcards(keyspace.client_urls, host)) continue;
     config.notes.push_back("clients are told to come to " + keyspace.client_urls.front() +
-                           ", since every address is none that they could use; " +
+                           ", because clients can not connect to a wildcard address; " +
                            (flags ? "--advertise-client-urls" : "keyspace.advertise") + " names another");
   }
   // Who stands alone is told of by nobody else's configuration.
@@ -98,7 +98,7 @@ void advertise_reachable(Config& config, const std::string& host) {
       const auto address = net::parse_address(url);
       if (address && is_wildcard(address->host))
         config.warnings.push_back("member " + info.name + " can not be reached at " + url +
-                                  ": that means every address of one's own machine");
+                                  ": that is a wildcard address");
     }
   }
 }

@@ -113,7 +113,7 @@ std::expected<runtime::Restored, std::string> restore_node(const Config& config,
   if (!chosen) return std::unexpected(chosen.error());
   if ((*chosen)->model != "etcd")
     return std::unexpected("keyspace '" + (*chosen)->name + "' has the model " + (*chosen)->model +
-                           "; backups are taken of etcd's");
+                           "; only the etcd model has backups");
   const auto protocol = registry::find((*chosen)->protocol);
   if (!protocol) return std::unexpected(protocol.error());
   runtime::RestoreConfig how;

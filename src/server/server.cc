@@ -171,7 +171,7 @@ class Shutdown {
           status.is_leader && !keyspace->keyspace().byzantine() ? find_heir(status.membership) : NodeId();
       if (heir.none()) continue;
       ++waiting_;
-      spdlog::info("keyspace {}: handing leadership to node {}", keyspace->keyspace().name(), heir.value);
+      spdlog::info("keyspace {}: handing leadership to node {:x}", keyspace->keyspace().name(), heir.value);
       keyspace->keyspace().transfer(heir, [this](const replica::Outcome<Bytes>&) {
         if (--waiting_ == 0) close_listeners();
       });
@@ -241,7 +241,7 @@ std::expected<Exit, std::string> run_checked(const Config& config) {
     return exit_removed;
   }
   if (!node) return std::unexpected(node.error());
-  spdlog::info("node {} ({}) of cluster {}, start {}", (*node)->id().value, config.name,
+  spdlog::info("node {:x} ({}) of cluster {:x}, start {}", (*node)->id().value, config.name,
                (*node)->cluster().value, (*node)->incarnation());
   std::vector<std::unique_ptr<Service>> keyspaces;
   std::size_t not_ready = config.keyspaces.size();

@@ -274,7 +274,7 @@ class ZooCfg {
       if (key.starts_with("group.") || key.starts_with("weight.")) {
         warn(key, "a majority of the servers decides; groups and weights do not count");
       } else if (key.starts_with("authProvider.") || key.starts_with("quorum.auth.")) {
-        warn(key, "clients and servers can not prove who they are by SASL");
+        warn(key, "SASL authentication is not supported");
       } else {
         rest += (rest.empty() ? "" : ", ") + key;
       }

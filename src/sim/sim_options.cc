@@ -42,12 +42,11 @@ class Heading {
 void define_runs(CLI::App& app, Arguments& a) {
   Heading runs(app, "Options");
   runs.value("--protocol", a.protocol, "NAME", "raft or paxos")->capture_default_str();
-  runs.flag("--changes", a.changes,
-            "each run changes its protocol, to any other and back, while all goes on");
+  runs.flag("--changes", a.changes, "change the protocol back and forth during each run");
   runs.value("--model", a.options.model, "NAME", "the state machine: register, etcd or znode")
       ->capture_default_str();
   runs.value("--seeds", a.seeds, "A..B", "a range, or one")->capture_default_str();
-  runs.number("--nodes", a.options.nodes, 0, 100'000, "at the beginning; 0: the seed decides");
+  runs.number("--nodes", a.options.nodes, 0, 100'000, "initial number of nodes; 0: the seed decides");
   runs.number("--keys", a.options.keys, 0, 20, "how many; 0: the seed decides");
   runs.number("--ops", a.options.operations, 0, many, "client operations a seed");
   runs.flag("--leases", a.options.lease_reads, "serve all reads under the leader's lease");
@@ -55,7 +54,7 @@ void define_runs(CLI::App& app, Arguments& a) {
   runs.flag("--behind", a.options.behind, "each run has a member that was away and catches up under load");
   runs.number("--jobs", a.jobs, 1, 256, "threads");
   runs.number("--failures", a.most_failures, 1, many, "stop after so many");
-  runs.value("--for", a.seconds, "SECONDS", "stop after so many; 0: never")->capture_default_str();
+  runs.value("--for", a.seconds, "SECONDS", "stop after this many failures; 0: never")->capture_default_str();
   runs.flag("--verbose", a.verbose, "a line for each seed");
   runs.flag("--json", a.json, "a JSON object for each seed");
   runs.flag("--twice", a.twice, "run each seed twice and compare");
@@ -63,21 +62,19 @@ void define_runs(CLI::App& app, Arguments& a) {
 
 void define_faults(CLI::App& app, Arguments& a) {
   Heading faults(app, "Faults");
-  faults.value("--faults", a.faults, "KIND,...", "which may happen; all, none; -KIND leaves one out")
+  faults.value("--faults", a.faults, "KIND,...", "allowed faults, or all, or none; -KIND leaves one out")
       ->capture_default_str();
   faults.value("--together", a.together, "KIND,...", "kinds that are in effect at one time in each seed");
-  faults.flag(
-      "--pairs", a.options.pairs,
-      "two kinds are in effect at one time in each seed; as many seeds as there are pairs have them all");
-  faults.flag(
-      "--damaged-majority", a.options.damaged_majority,
-      "the disks of most or all nodes may be damaged: nothing may go wrong, but all may have to wait");
+  faults.flag("--pairs", a.options.pairs,
+              "force two kinds of fault to overlap in each seed; consecutive seeds cover all pairs");
+  faults.flag("--damaged-majority", a.options.damaged_majority,
+              "damage most or all disks; nodes may have to wait, but must stay consistent");
   faults.flag("--coverage", a.coverage,
               "count how often each two kinds were in effect at once; with --json as one object");
   faults.flag("--crash-points", a.crash_points,
               "cut the power of the leader, and of a follower, at each storage operation, and at each of its "
               "recovery");
-  faults.number("--stride", a.stride, 1, 1'000'000, "with --crash-points: only every so many-th operation");
+  faults.number("--stride", a.stride, 1, 1'000'000, "with --crash-points: only every Nth operation");
   faults.value("--crash-at", a.crash_at, "OPERATION,AGAIN,SURVIVAL,NODE", "one of these crash points");
 }
 
@@ -85,10 +82,9 @@ void define_standalone(CLI::App& app, Arguments& a) {
   Heading alone(app, "Protocols that stand by themselves (quorate version lists them)");
   alone.number("--faulty", a.faulty, 0, 100'000,
                "nodes that may fail at one time; 0: as many as it survives");
-  alone.number("--traitors", a.traitors, 0, 100'000, "of them that lie; 0: the seed decides");
-  alone.value("--option", a.own_options, "NAME=VALUE", "of the protocol itself; may be given again");
-  alone.value("--adversary", a.adversary, "NAME",
-              "flp: whoever orders messages and time wants nobody ever to decide");
+  alone.number("--traitors", a.traitors, 0, 100'000, "faulty nodes that lie; 0: the seed decides");
+  alone.value("--option", a.own_options, "NAME=VALUE", "a setting of the protocol; may be repeated");
+  alone.value("--adversary", a.adversary, "NAME", "flp: order messages and timers to prevent a decision");
   alone.flag(
       "--detectors", a.detectors,
       "instead of a protocol: how soon failure detectors notice a crash, and how often they are wrong");
@@ -96,7 +92,7 @@ void define_standalone(CLI::App& app, Arguments& a) {
 
 void define_one_run(CLI::App& app, Arguments& a) {
   Heading one(app, "A failing run");
-  one.value("--replay", a.replay, "SEED", "run one seed and tell its faults");
+  one.value("--replay", a.replay, "SEED", "run one seed and print its faults");
   one.value("--trace", a.trace, "FILE", "with --replay: write everything that happened as JSON");
   one.value("--keep", a.keep, "NUMBER,...", "only these of the planned faults; none");
   one.flag("--shrink", a.shrink, "make a failing run as small as it gets, also with --replay");
@@ -104,7 +100,8 @@ void define_one_run(CLI::App& app, Arguments& a) {
 
 void define_documents(CLI::App& app, Arguments& a) {
   Heading documents(app, "Scenarios, instead of seeds");
-  documents.value("--scenario", a.scenarios, "FILE...", "play them and compare with their golden traces");
+  documents.value("--scenario", a.scenarios, "FILE...",
+                  "run these scenarios and compare them with their golden traces");
   app.add_flag("--diagram{lanes}", a.diagram,
                "with --scenario or --replay: print a sequence diagram; --diagram=mermaid for Markdown")
       ->group("Scenarios, instead of seeds");
@@ -127,16 +124,16 @@ void define_exploration(CLI::App& app, Arguments& a) {
   all.number("--catch-ups", bounds.catch_ups, 0, 9, "how often a refused candidate takes over another's log");
   all.number("--transfers", bounds.transfers, 0, 9, "leadership transfers, to anybody");
   all.number("--snapshots", bounds.snapshots, 0, 9, "snapshots, each of which cuts a node's log");
-  all.number("--damages", bounds.damages, 0, 9, "damaged logs, that are given up for what others have");
+  all.number("--damages", bounds.damages, 0, 9, "damaged logs that other members must restore");
   all.number("--ticks", bounds.ticks, 0, 99,
              "half election timeouts that pass, at all nodes alike; reads are by lease then");
   all.number("--late-writes", bounds.late_writes, 0, 9,
              "how many writes of a node may be late at once; others are durable at once, or lost in a crash");
   all.flag("--pre-votes", bounds.pre_votes, "pre-votes are messages, instead of granted at once");
   all.flag("--single-entries", bounds.single_entries, "no message carries more than one entry");
-  all.list("--candidates", bounds.candidates, "who alone campaigns in terms (rounds) 1, 2, ...; 0: anybody");
-  all.list("--readers", bounds.readers, "who is asked for reads; otherwise anybody");
-  all.list("--voters", bounds.voters, "at first, instead of all nodes");
+  all.list("--candidates", bounds.candidates, "the only candidate of terms (rounds) 1, 2, ...; 0: any node");
+  all.list("--readers", bounds.readers, "nodes that receive reads; by default all");
+  all.list("--voters", bounds.voters, "initial voters; by default all nodes");
   all.list("--change", bounds.change, "one membership change, to these voters");
   all.number("--max-states", bounds.max_states, 1, 4'000'000'000, "stop after so many");
   all.number("--max-depth", bounds.max_depth, 0, 4'000'000'000, "actions in a row; 0: no limit");

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <utility>
 
+#include "core/id_text.h"
 #include "storage/wal_newest.h"
 #include "storage/wal_replay.h"
 
@@ -31,9 +32,9 @@ Result<Segment> open_segment(Disk& disk, std::uint64_t sequence, const Identity&
   if (!header) return std::unexpected(header.error());
   if (header->identity != identity) {
     return std::unexpected(WalError{
-        WalError::Kind::alien, segment.name + ": written by node " + to_string(header->identity.node) +
-                                   " of cluster " + to_string(header->identity.cluster) + ", this is node " +
-                                   to_string(identity.node) + " of cluster " + to_string(identity.cluster) +
+        WalError::Kind::alien, segment.name + ": written by node " + to_hex(header->identity.node) +
+                                   " of cluster " + to_hex(header->identity.cluster) + ", this is node " +
+                                   to_hex(identity.node) + " of cluster " + to_hex(identity.cluster) +
                                    ". Start this node with its own data directory."});
   }
   const auto size = segment.file->size();

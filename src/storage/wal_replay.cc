@@ -46,7 +46,7 @@ std::expected<void, std::string> Replay::checkpoint(const Bytes& body) {
 std::expected<void, std::string> Replay::writes(const Bytes& body, std::uint64_t segment) {
   const bool ok = decode_groups(
       body, [&](KeyspaceId keyspace, Write write) { return apply(keyspace, std::move(write), segment); });
-  if (!ok) return std::unexpected("the batch matches its checksum and makes no sense");
+  if (!ok) return std::unexpected("the batch matches its checksum but can not be decoded");
   return {};
 }
 

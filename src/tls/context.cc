@@ -281,7 +281,7 @@ ssl::context& Context::current() {
     context_ = std::move(*built);
     spdlog::info("TLS: read again: {}", settings_.certificate.empty() ? settings_.ca : settings_.certificate);
   } else {
-    spdlog::warn("TLS: files changed but make no sense, the former ones stay in use: {}", built.error());
+    spdlog::warn("TLS: the changed files are invalid, so the former ones stay in use: {}", built.error());
   }
   return context_;
 }

@@ -48,7 +48,7 @@ std::string verification(SSL* connection, const Settings& settings) {
 std::string rejection(int reason, const Settings& settings, bool agreed) {
   const std::string own = settings.certificate.empty() ? "" : " " + settings.certificate;
   if (reason == SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE && !agreed)
-    return "the other side and this one have no way to speak TLS in common (versions, cipher suites)";
+    return "the two sides have no TLS version or cipher suite in common";
   switch (reason) {
     case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
       return "the other side wants a certificate and was shown none; set " + settings.names.certificate +

@@ -100,8 +100,8 @@ std::expected<std::vector<Key>, std::string> read_keys(const std::string& file) 
   if (!bytes) return std::unexpected(std::move(bytes.error()));
   for (const auto& block : blocks(*bytes)) {
     if (!is_locked(block)) continue;
-    return std::unexpected(file + " has a password, which nobody can type here; 'openssl pkey -in " + file +
-                           " -out NEW' writes the key without it");
+    return std::unexpected(file + " has a password, which a server can not ask for; 'openssl pkey -in " +
+                           file + " -out NEW' writes the key without it");
   }
   return read_all<Key>(
       file, "PRIVATE KEY", "a private key in PEM form",

@@ -41,6 +41,8 @@ def every_metric_is_there():
     asked = {re.sub(r'_bucket$', '', name) for expression in expressions()
              for name in METRIC.findall(re.sub(r'\{[^}]*\}|by \([^)]*\)', ' ', expression))}
     assert len(asked) > 25 and not asked - there, asked - there
+    documented = set(METRIC.findall(text_of(os.path.join(ROOT, 'docs', 'guide', 'metrics.md'))))
+    assert asked <= documented <= there, f'run tools/metrics: {(asked - documented) | (documented - there)}'
 
 
 def each_alert_has_its_page():

@@ -176,7 +176,7 @@ def certificates_are_renewed_while_the_node_runs():
         with open(FILE('renewing.pem'), 'w', encoding='ascii') as broken:  # half written: the last good one stays
             broken.write('-----BEGIN CERT')
         assert presented(nodes.clients[0]) == 'second'
-        assert 'make no sense' in nodes.log(), nodes.log()
+        assert 'files are invalid' in nodes.log(), nodes.log()
 
 
 def plain_text_to_a_tls_port_and_the_reverse():

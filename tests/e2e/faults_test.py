@@ -140,7 +140,7 @@ def all_wait_where_logs_of_a_majority_are_damaged():
                 nobody_serves(cluster, acknowledged)
             for node in cluster.nodes:
                 assert node.running(), node.last_words()
-                assert node.times_said('has again what it lost') == 0, node.last_words()
+                assert node.times_said('has recovered the entries') == 0, node.last_words()
                 assert glob.glob(os.path.join(node.data, 'log', 'damaged-*')), 'what an operator has'
         finally:
             cluster.end()

@@ -104,7 +104,7 @@ def a_member_whose_data_is_gone():
         def refuses(member, state):
             member.start([*members, late] if member is late else members, state=state)
             assert member.process.wait(20) == 1, member.log()
-            assert f'member {ids(a)[member.name]} has already been bootstrapped' in member.log(), member.log()
+            assert f'member {int(ids(a)[member.name]):x} has already been bootstrapped' in member.log(), member.log()
 
         c.stop()
         for lost in ('log', 'state'):

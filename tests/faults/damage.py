@@ -82,7 +82,7 @@ def must_repair(cluster, node, where, repaired):
     if not node.times_said(where, 'REPAIR'):
         raise Trouble(f'{node.name} does not tell that it repairs {where}: {node.last_words()}')
     wait_for(f'{node.name} to have again what it lost in {where}',
-             lambda: node.times_said('has again what it lost') > repaired)
+             lambda: node.times_said('has recovered the entries') > repaired)
 
 
 def must_refuse(cluster, node, where):
@@ -98,7 +98,7 @@ def damaged_log(cluster, rng, stretch):
     """A flipped bit in the middle of the log: neither in the checkpoint nor in the last batch."""
     with victim(cluster, rng, 'follower') as node:
         node.kill()
-        repaired = node.times_said('has again what it lost')
+        repaired = node.times_said('has recovered the entries')
         segment = Segment(node)
         if len(segment.batches) < 4:
             node.start()
@@ -146,7 +146,7 @@ def damaged_tail(cluster, rng, stretch):
     with victim(cluster, rng, 'follower') as node:
         node.kill()
         wait_for('a write without the stopped member', lambda: cluster.call('/v3/kv/put', {'key': 'ZmF1bHRz'}))
-        repaired, cuts = node.times_said('has again what it lost'), node.times_said('of an unfinished write from its end')
+        repaired, cuts = node.times_said('has recovered the entries'), node.times_said('of an unfinished write from its end')
         segment = Segment(node)
         if len(segment.batches) < 3:
             node.start()
@@ -194,7 +194,7 @@ def has_its_state_again(cluster, node, what, repairs, repaired):
     if node.running():
         if node.times_said('REPAIR') > repairs:
             wait_for(f'{node.name} to have again what it lost with the {what} of its state',
-                     lambda: node.times_said('has again what it lost') > repaired)
+                     lambda: node.times_said('has recovered the entries') > repaired)
         return
     excused = (refuses_since_there_were_two(cluster, node) if cluster.protocol == 'raft' else
                'can not go on without its entries' in node.last_words())
@@ -208,7 +208,7 @@ def damaged_state(cluster, rng, stretch):
     """The state below the log is damaged or gone, and that shows when it is opened."""
     with victim(cluster, rng, 'follower') as node:
         node.kill()
-        repairs, repaired = node.times_said('REPAIR'), node.times_said('has again what it lost')
+        repairs, repaired = node.times_said('REPAIR'), node.times_said('has recovered the entries')
         what = damage_state(node, rng)
         has_its_state_again(cluster, node, what, repairs, repaired)
         if what is None:
@@ -237,7 +237,7 @@ def damaged_block(cluster, rng, stretch):
     """A bit flips in a table of the state, which shows where that is read, by a copy of everything at the latest."""
     with victim(cluster, rng, 'follower') as node:
         node.kill()
-        repairs, repaired = node.times_said('REPAIR'), node.times_said('has again what it lost')
+        repairs, repaired = node.times_said('REPAIR'), node.times_said('has recovered the entries')
         tables = glob.glob(os.path.join(node.data, 'state', '*', 'live-*', '*.sst'))
         if tables:
             path = rng.choice(sorted(tables))

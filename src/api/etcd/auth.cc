@@ -177,7 +177,7 @@ void AuthService::give_token(const CallPtr& call, Attempt attempt, std::uint64_t
     return answer_token(*call, *token);
   }
   const std::string token = Tokens::make();
-  if (token.empty()) return call->finish({Code::internal, "quorate: no random numbers to be had"});
+  if (token.empty()) return call->finish({Code::internal, "quorate: the random number generator failed"});
   const models::etcd::Login login{attempt.user, Tokens::hash(token), Tokens::wall_clock(), revision};
   core_.backend().propose(
       models::etcd::command(Op::login, codec::encode(login).view()),

@@ -22,9 +22,7 @@
 
 namespace quorate::api::etcd {
 
-namespace {
-
-// What listens for metrics alone: no keys to be had there.
+// Serves the metrics port, which gives no access to keys.
 class PagesAlone final : public http::Handler {
  public:
   explicit PagesAlone(Pages& pages) : pages_(pages) {}
@@ -36,8 +34,6 @@ class PagesAlone final : public http::Handler {
  private:
   Pages& pages_;
 };
-
-}  // namespace
 
 class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
  public:

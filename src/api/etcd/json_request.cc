@@ -164,7 +164,7 @@ class Filler {
     const bool taken = choice != nullptr && std::ranges::any_of(seen, [&](const FieldDescriptor* each) {
                          return each != field && each->real_containing_oneof() == choice;
                        });
-    return !taken || fail(error, "can not stand beside another of its kind");
+    return !taken || fail(error, "conflicts with another field of the same oneof");
   }
 
   bool number(std::string_view rest, error_code& error) {

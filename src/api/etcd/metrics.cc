@@ -160,19 +160,19 @@ class ServerMetrics {
   void member() {
     gauge("etcd_server_has_leader", "1 if a leader is known.", status_.leader.none() ? 0 : 1);
     gauge("quorate_rejoining",
-          "1 if this member's log was damaged and it has not got back from the others what it lost.",
+          "1 while this member recovers the entries of its damaged log from other members.",
           status_.rejoining ? 1 : 0);
     gauge("etcd_server_is_leader", "1 if this member leads.", status_.is_leader ? 1 : 0);
     gauge("etcd_server_is_learner", "1 if this member is a learner.", core_.backend().head().learner ? 1 : 0);
     counter("etcd_server_leader_changes_seen_total", "Leader changes seen since the start.",
             counters_.leader_changes);
-    label("etcd_server_version", "1, the version is the label.", "server_version", server_version);
-    label("etcd_cluster_version", "1, the version is the label.", "cluster_version",
+    label("etcd_server_version", "Always 1. The label holds the version.", "server_version", server_version);
+    label("etcd_cluster_version", "Always 1. The label holds the version.", "cluster_version",
           std::string_view(cluster_version).substr(0, 3));
-    label("etcd_server_id", "1, the member's id in hexadecimal is the label.", "server_id",
+    label("etcd_server_id", "Always 1. The label holds the member ID in hexadecimal.", "server_id",
           fmt::format("{:x}", status_.self.value));
-    counter("etcd_server_health_success", "Answers of /health that all is well.", counters_.healthy);
-    counter("etcd_server_health_failures", "Answers of /health that something is not.", counters_.unhealthy);
+    counter("etcd_server_health_success", "Successful /health checks.", counters_.healthy);
+    counter("etcd_server_health_failures", "Failed /health checks.", counters_.unhealthy);
   }
 
   void proposals() {
@@ -181,7 +181,7 @@ class ServerMetrics {
     gauge("etcd_server_proposals_pending", "Operations without an outcome.", status_.pending);
     counter("etcd_server_proposals_failed_total", "Operations that failed.", counters_.proposals_failed);
     counter("etcd_server_slow_apply_total",
-            "Times that something committed was still not applied 100 ms later.", status_.slow_applies);
+            "Times that a committed entry was still not applied after 100 ms.", status_.slow_applies);
     counter("etcd_server_read_indexes_failed_total", "Linearizable reads that failed.",
             counters_.reads_failed);
     counter("etcd_server_slow_read_indexes_total", "Of these, those that got no answer in time.",
@@ -190,19 +190,21 @@ class ServerMetrics {
 
   void store() {
     const auto bytes = core_.state_bytes();
-    gauge("etcd_server_quota_backend_bytes", "The quota, or what the disk has room for where there is none.",
+    gauge("etcd_server_quota_backend_bytes",
+          "The quota in bytes. Without a quota, the space that the disk allows.",
           core_.backend().most_state_bytes());
     gauge("etcd_mvcc_db_total_size_in_bytes",
-          "Bytes of keys and values in all kept revisions: what the quota is of.", bytes);
+          "Bytes of keys and values in all kept revisions. The quota limits this size.", bytes);
     gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "The same.", bytes);
-    gauge("etcd_debugging_mvcc_db_total_size_in_bytes", "The same, by a former name.", bytes);
+    gauge("etcd_debugging_mvcc_db_total_size_in_bytes", "Former name of etcd_mvcc_db_total_size_in_bytes.",
+          bytes);
     gauge("etcd_debugging_mvcc_current_revision", "Revision of the store.", store_.revision);
     gauge("etcd_debugging_mvcc_compact_revision", "Compacted revision.", store_.compact_revision);
     gauge("etcd_debugging_mvcc_keys_total", "Live keys.", store_.keys);
     for (const auto& [name, help, value] :
          {std::tuple("range_total", "Ranges read at this member.", did_.ranges),
           std::tuple("put_total", "Puts applied, those in transactions included.", did_.puts),
-          std::tuple("delete_total", "Deletions applied; that of a range is one.", did_.deletions),
+          std::tuple("delete_total", "Deletions applied. A range counts once.", did_.deletions),
           std::tuple("txn_total", "Transactions.", did_.transactions)}) {
       counter("etcd_mvcc_" + std::string(name), help, value);
       counter("etcd_debugging_mvcc_" + std::string(name), help, value);

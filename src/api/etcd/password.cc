@@ -40,7 +40,7 @@ std::expected<std::string, http::Status> hash_password(const std::string& passwo
     return std::unexpected(http::Status{http::Code::unknown, "bcrypt: password length exceeds 72 bytes"});
   if (password.find('\0') != password.npos)
     return std::unexpected(
-        http::Status{http::Code::invalid_argument, "quorate: a password has no zero byte"});
+        http::Status{http::Code::invalid_argument, "quorate: a password must not contain a zero byte"});
   const std::string setting = new_setting(std::clamp(cost, least_password_cost, most_password_cost));
   std::string hash = setting.empty() ? "" : crypted(password, setting);
   if (hash.empty())

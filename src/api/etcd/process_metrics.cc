@@ -74,12 +74,12 @@ void write_process_metrics(std::string& out) {
                booted + number(22) / ticks);
   write_metric(out, "process_resident_memory_bytes", "gauge", "Resident memory.", number(24) * page);
   write_metric(out, "process_virtual_memory_bytes", "gauge", "Virtual memory.", number(23));
-  write_metric(out, "process_virtual_memory_max_bytes", "gauge", "How much virtual memory there may be.",
+  write_metric(out, "process_virtual_memory_max_bytes", "gauge", "Limit on virtual memory, in bytes.",
                limit_of(RLIMIT_AS));
   write_metric(out, "process_open_fds", "gauge", "Open file descriptors.", open);
-  write_metric(out, "process_max_fds", "gauge", "How many file descriptors may be open.", most);
+  write_metric(out, "process_max_fds", "gauge", "Limit on open file descriptors.", most);
   write_metric(out, "os_fd_used", "gauge", "Open file descriptors, by etcd's name.", open);
-  write_metric(out, "os_fd_limit", "gauge", "How many may be open, by etcd's name.", most);
+  write_metric(out, "os_fd_limit", "gauge", "Limit on open file descriptors, by etcd's name.", most);
 }
 
 }  // namespace quorate::api::etcd

@@ -125,7 +125,7 @@ void Conversation::greet(std::string_view frame) {
   jute::Reader in(frame);
   znode::ConnectRequest request;
   jute::read(in, request);
-  if (!in.ok()) return refuse("its first words are no greeting of ZooKeeper's protocol");
+  if (!in.ok()) return refuse("its first message is not a ZooKeeper connect request");
   if (!port_.admit(*this)) {
     return refuse(
         fmt::format("it has {} connections from this host already, as many as maxClientCnxns allows",
@@ -142,7 +142,7 @@ void Conversation::greet(std::string_view frame) {
     if (!*alive || ended_) return;
     if (!outcome) return give_up();
     if (port_.model().zxid() < ahead) {
-      return refuse("it has seen changes that never were in this keyspace; it must begin anew");
+      return refuse("the client has seen a zxid that this keyspace never had; it must open a new session");
     }
     open(*jute::decode<znode::ConnectRequest>(frame.view()));
   });
@@ -221,9 +221,9 @@ void Conversation::tick(Clock::time_point now) {
     return;
   }
   if (pulse_ && port_.pulses().cut_off(pulse_->timeout()))
-    return refuse("this server does not reach enough of the others, which may know more");
+    return refuse("this server does not reach a quorum and may be out of date");
   if (output_bytes_ + event_bytes_ > port_.settings().max_unread_events)
-    return refuse("it does not read what it is told");
+    return refuse("the client does not read its events");
   crowded_ = false;
   advance();
 }

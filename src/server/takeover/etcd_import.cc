@@ -138,7 +138,8 @@ std::expected<Source, std::string> open_source(const std::string& directory) {
     return std::unexpected(directory +
                            ": its log is missing. If etcd had it elsewhere (--wal-dir): ln -s DIR " +
                            (member / "wal").string());
-  Source source{.directory = directory};
+  Source source;
+  source.directory = directory;
   if (auto opened = open_store(source, snapshots / "db"); !opened) return std::unexpected(opened.error());
   if (const auto received = received_store(snapshots, source.applied)) {
     if (auto opened = open_store(source, *received); !opened) return std::unexpected(opened.error());
@@ -189,7 +190,8 @@ Done write_snapshot(const storage::Engine& engine, const EtcdLog::End& end,
   exchange::SnapshotWriter snapshot(engine.snapshot(), {end.index, end.term, {}}, model->inspection());
   while (!snapshot.measure(piece_bytes)) {
   }
-  if (const auto& flaw = snapshot.flaw()) return std::unexpected("what came of it is not whole: " + *flaw);
+  if (const auto& flaw = snapshot.flaw())
+    return std::unexpected("the imported state is incomplete: " + *flaw);
   storage::Sha256 hash;
   for (std::string piece; !snapshot.done(); piece.clear()) {
     snapshot.fill(piece, piece_bytes);

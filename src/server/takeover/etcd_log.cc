@@ -83,7 +83,7 @@ class Reading {
   }
 
   std::expected<EtcdLog, std::string> finish(const std::string& directory) {
-    if (log_.node.none()) return std::unexpected(directory + ": it does not tell whose log it is");
+    if (log_.node.none()) return std::unexpected(directory + ": the log names no member");
     if (!log_.entries.empty() && log_.entries.front().index != from_.next())
       return std::unexpected(directory + ": entries are missing between " + to_string(from_) + " and " +
                              to_string(log_.entries.front().index));

@@ -175,7 +175,7 @@ std::optional<std::string> PastTree::plant(Seed& seed, std::int64_t zxid) const 
                                           .aversion = stat.aversion,
                                           .ephemeral_owner = stat.ephemeral_owner,
                                           .pzxid = stat.pzxid}});
-    if (!taken) return "the node " + path + " has no parent, or a name that none may have";
+    if (!taken) return "the node " + path + " has no parent, or an invalid name";
   }
   for (const auto& [id, timeout] : sessions_) seed.add_session(id, timeout);
   (void)seed.finish(std::max(zxid, highest_zxid()));
