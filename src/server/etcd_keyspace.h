@@ -13,6 +13,7 @@
 #include "api/etcd/aside.h"
 #include "api/etcd/backend.h"
 #include "api/etcd/etcd_api.h"
+#include "models/etcd/signed_batch.h"
 #include "runtime/node.h"
 #include "server/compaction.h"
 #include "server/listeners.h"
@@ -76,6 +77,8 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
   }
   [[nodiscard]] std::vector<Carried> keyspaces() const override;
   [[nodiscard]] std::expected<void, std::string> all_able(const std::string& ability) const override {
+    // Every release with a Byzantine protocol has signed clients. A traitor must not be able to deny it.
+    if (keyspace_.byzantine() && ability == models::etcd::signed_clients_ability) return {};
     return node_.all_able(keyspace_, ability);
   }
   [[nodiscard]] std::vector<std::string> protocols() const override { return node_.protocols(); }

@@ -13,6 +13,8 @@
 #include "api/proto/health.pb.h"
 #include "api/proto/keyspaces.pb.h"
 #include "api/proto/lock.pb.h"
+#include "api/proto/signed.pb.h"
+#include "models/etcd/signed_batch.h"
 #include "storage/transaction.h"
 
 namespace quorate::api::etcd::testing {
@@ -309,6 +311,12 @@ std::map<std::string, Asked> everything() {
   ask(election + "Observe", named(election_pb::LeaderRequest()));
   ask("quoratepb.Keyspaces/List", quoratepb::KeyspaceListRequest(), Asked::user);
   ask("quoratepb.Keyspaces/SetProtocol", quoratepb::SetProtocolRequest());
+  ask("quoratepb.Signed/Identify", quoratepb::IdentifyRequest(), Asked::user);
+  ask("quoratepb.Signed/SnapshotPart", quoratepb::SnapshotPartRequest());
+  ask("quoratepb.Signed/Submit", with(quoratepb::SubmitRequest(), [](auto& r) {
+        r.set_batch(
+            models::etcd::sign(crypto::Key::from_seed(crypto::random_seed()).value(), {.user = "root"}).form);
+      }));
   ask("grpc.health.v1.Health/Check", grpc::health::v1::HealthCheckRequest(), Asked::nobody);
   ask("grpc.health.v1.Health/Watch", grpc::health::v1::HealthCheckRequest(), Asked::nobody);
   return all;

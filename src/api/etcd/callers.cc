@@ -5,16 +5,12 @@
 
 namespace quorate::api::etcd {
 
-namespace {
-
 std::string_view token_of(const http::Call& call) {
   for (const std::string_view name : {"token", "authorization", "grpc-metadata-token"}) {
     if (const auto token = call.header(name); !token.empty()) return token;
   }
   return {};
 }
-
-}  // namespace
 
 Callers::Callers(Backend& backend, UserSettings settings)
     : backend_(backend), settings_(std::move(settings)), tokens_(nullptr, settings_.token_ttl) {

@@ -22,6 +22,8 @@ struct UserSettings {
   bool by_certificate = false;  // without a token, its common name is the user's
 };
 
+[[nodiscard]] std::string_view token_of(const http::Call& call);  // empty: none
+
 class Callers final : private models::etcd::UsersObserver {
  public:
   using Caller = models::etcd::Caller;

@@ -38,6 +38,9 @@ Status status_of(models::etcd::Error error) {
     case Error::auth_not_enabled: return fault::auth_not_enabled;
     case Error::auth_old_revision: return fault::auth_old_revision;
     case Error::invalid_auth_management: return fault::invalid_auth_management;
+    case Error::writer_not_listed:
+      return {Code::permission_denied,
+              "quorate: only listed client keys may write: see 'quorate proxy --help'"};
   }
   return {Code::internal, "unknown result"};
 }

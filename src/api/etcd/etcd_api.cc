@@ -17,6 +17,7 @@
 #include "api/etcd/maintenance.h"
 #include "api/etcd/metrics.h"
 #include "api/etcd/pages.h"
+#include "api/etcd/signed.h"
 #include "api/etcd/watch.h"
 #include "api/http/grpc.h"
 
@@ -47,6 +48,7 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
         keyspaces_(core),
         concurrency_(core),
         auth_(core),
+        signed_(core),
         health_(core),
         router_(make_router()),
         gateway_(router_, core.aside()),
@@ -145,6 +147,7 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
     keyspaces_.add_to(router);
     concurrency_.add_to(router);
     auth_.add_to(router);
+    signed_.add_to(router);
     health_.add_to(router);
     return router;
   }
@@ -219,6 +222,7 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
   KeyspacesService keyspaces_;
   ConcurrencyService concurrency_;
   AuthService auth_;
+  SignedService signed_;
   HealthService health_;
   CallMetrics metrics_;
   Router router_;

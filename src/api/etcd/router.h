@@ -35,6 +35,13 @@ class Router {
     add<Request, Response>(
         {.path = std::move(path), .client_streams = true, .server_streams = true, .open = std::move(open)});
   }
+  void add(http::Method method, const google::protobuf::Message& request,
+           const google::protobuf::Message& response) {
+    method.number = endpoints_.size();
+    method.access = static_cast<std::uint8_t>(needs_of(method.path));
+    endpoints_.push_back(std::make_unique<Endpoint>(Endpoint{std::move(method), &request, &response}));
+    by_path_.emplace(endpoints_.back()->method.path, endpoints_.back().get());
+  }
 
   [[nodiscard]] const Endpoint* find(std::string_view path) const {
     const auto at = by_path_.find(path);
@@ -45,11 +52,7 @@ class Router {
  private:
   template <class Request, class Response>
   void add(http::Method method) {
-    method.number = endpoints_.size();
-    method.access = static_cast<std::uint8_t>(needs_of(method.path));
-    endpoints_.push_back(std::make_unique<Endpoint>(
-        Endpoint{std::move(method), &Request::default_instance(), &Response::default_instance()}));
-    by_path_.emplace(endpoints_.back()->method.path, endpoints_.back().get());
+    add(std::move(method), Request::default_instance(), Response::default_instance());
   }
   std::vector<std::unique_ptr<Endpoint>> endpoints_;
   std::unordered_map<std::string_view, const Endpoint*> by_path_;

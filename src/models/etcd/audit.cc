@@ -46,6 +46,7 @@ class RowAudit final : public storage::Inspection {
     if (key == state_row) kept_ = codec::decode<State>(Bytes::copy(value)).value_or(State{});
     if (key.starts_with(node_prefix)) element(kind::node, key, value);
     if (key.starts_with(alarm_prefix)) element(kind::alarm, key, {});
+    if (key.starts_with(signed_prefix)) element(kind::signers, key, value);
     if (key == users_row || key.starts_with(user_prefix) || key.starts_with(role_prefix))
       element(kind::users, key, value);
   }

@@ -36,6 +36,8 @@ void Implementation::open(storage::Engine& engine) {
   alarms_.load(engine);
   nodes_.load(engine);
   users_.load(engine);
+  signers_.load(engine);
+  batch_.reset();
   changes_.clear();
   changes_complete_ = true;
   users_.tell(observer_);
@@ -56,6 +58,9 @@ std::optional<Bytes> Implementation::begin(const Bytes& command, storage::Transa
   std::string_view all = command.view();
   if (!take_caller(all, caller_)) return result(Error::malformed);
   const auto op = all.empty() ? Op() : static_cast<Op>(all.front());
+  if (op == Op::signed_batch) return begin_batch(command.slice(command.size() - all.size() + 1), pace);
+  if (lacks_listed_key(op, all)) return result(Error::writer_not_listed);
+  if (batch_) caller_ = batch_->caller();
   if (!may_take_long(op)) {
     pace.spend(Pace::of_a_command);
     return result(execute(all, txn));

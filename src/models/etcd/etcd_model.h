@@ -58,6 +58,13 @@ enum class Op : std::uint8_t {
   auth_enable = 21,             // nothing
   auth_disable = 22,            // nothing
   login = 23,                   // codec: Login
+  signed_batch = 32,            // signed_batch.h; the result's body is a Receipt
+  // Only within a signed batch.
+  lease_time_to_live = 33,  // etcdserverpb.LeaseTimeToLiveRequest
+  lease_leases = 34,        // nothing
+  snapshot = 35,            // the name under which nodes offer it
+  list_writers = 36,        // nothing
+  set_writers = 37,         // codec: Writers
 };
 
 using models::longest_tick;
@@ -104,6 +111,7 @@ enum class Error : std::uint8_t {
   auth_not_enabled,
   auth_old_revision,  // users or roles have changed since the caller proved who it is
   invalid_auth_management,
+  writer_not_listed,  // only listed client keys may write (signers.h)
 };
 
 // `body` is the response's protobuf encoding without its header (field 1 of every response): the API writes
@@ -204,6 +212,7 @@ using Reading = std::variant<Result, LongRead>;
 // Whether every row of the state is as it was written; also long, and on any thread.
 using Audit = std::move_only_function<bool()>;
 
+class Signers;
 class Users;
 class UsersObserver;
 
@@ -241,6 +250,7 @@ class EtcdModel : public Model {
   // Who may do what, by all that is applied. Reads are not judged here: who answers them asks permits().
   [[nodiscard]] virtual const Users& users() const = 0;
   virtual void observe_users(UsersObserver* /*observer*/) {}  // null: nobody
+  [[nodiscard]] virtual Signers* signers() { return nullptr; }
 };
 
 }  // namespace quorate::models::etcd

@@ -15,6 +15,7 @@
 #include "models/etcd/nodes.h"
 #include "models/etcd/permits.h"
 #include "models/etcd/read.h"
+#include "models/etcd/signers.h"
 #include "models/etcd/store.h"
 #include "models/etcd/users.h"
 #include "models/etcd/watch_hub.h"
@@ -41,7 +42,7 @@ class Implementation final : public EtcdModel {
   }
   Bytes apply(const Bytes& command, storage::Transaction& txn) override;
   std::optional<Bytes> begin(const Bytes& command, storage::Transaction& txn, Pace& pace) override;
-  std::optional<Bytes> go_on() override { return steps(); }
+  std::optional<Bytes> go_on() override { return batch_ ? go_on_batch() : steps(); }
   void settle(storage::Transaction& txn) override;
   void forget_nodes(storage::Transaction& txn) override;
   void committed(Index) override;
@@ -71,9 +72,15 @@ class Implementation final : public EtcdModel {
   [[nodiscard]] std::vector<Alarm> alarms() const override;
   [[nodiscard]] const Users& users() const override { return users_; }
   void observe_users(UsersObserver* observer) override { observer_ = observer; }
-  [[nodiscard]] std::vector<std::string> abilities() const override { return {"users"}; }
+  [[nodiscard]] Signers* signers() override { return &signers_; }
+  [[nodiscard]] std::vector<std::string> abilities() const override {
+    return {"users", signed_clients_ability};
+  }
   [[nodiscard]] std::vector<std::string> relies_on() const override {
-    return users_.untouched() ? std::vector<std::string>() : abilities();
+    std::vector<std::string> used;
+    if (!users_.untouched()) used.emplace_back("users");
+    if (!signers_.untouched()) used.emplace_back(signed_clients_ability);
+    return used;
   }
 
  private:
@@ -122,6 +129,21 @@ class Implementation final : public EtcdModel {
   Stepwise<Error> tick(std::string_view request, storage::Transaction& txn, Pace& pace);
   Error publish(std::string_view request, storage::Transaction& txn);
 
+  // signed_commands.cc
+  struct RunningBatch {
+    SignedBatch told;
+    Pace* pace;
+    std::vector<Bytes> results;
+    std::size_t bytes;  // of the results
+    [[nodiscard]] Caller caller() const { return {told.batch.user, told.batch.auth_revision}; }
+  };
+  [[nodiscard]] bool lacks_listed_key(Op op, std::string_view command) const;
+  std::optional<Bytes> begin_batch(const Bytes& signed_form, Pace& pace);
+  std::optional<Bytes> go_on_batch();
+  std::optional<Bytes> begin_signed(const Bytes& command);
+  Error execute_signed_only(Op op, const Bytes& request);
+  [[nodiscard]] Bytes hand_receipt(const std::string& name, const Bytes& receipt) const;
+
   const std::size_t most_answer_bytes_;
   storage::Engine* engine_ = nullptr;
   std::optional<Duration> agreed_time_;  // of the command at hand
@@ -134,6 +156,7 @@ class Implementation final : public EtcdModel {
   Alarms alarms_;
   Nodes nodes_;
   Users users_;
+  Signers signers_;
   UsersObserver* observer_ = nullptr;
   std::vector<Change> changes_;  // applied, not yet committed
   bool changes_complete_ = true;
@@ -143,6 +166,7 @@ class Implementation final : public EtcdModel {
   Activity activity_;
   // Of the command at hand.
   storage::Transaction* txn_ = nullptr;
+  std::optional<RunningBatch> batch_;
   Caller caller_;
   std::string body_;
   std::size_t changes_before_ = 0;
