@@ -88,6 +88,8 @@ class Command {
   [[nodiscard]] std::vector<client::Endpoint> zookeeper_endpoints() const;
   [[nodiscard]] std::chrono::nanoseconds patience() const;  // --command-timeout
   [[nodiscard]] std::string user_and_password() const;      // "name:password" of --user; empty: none
+  // The time-outs of the flags, without credentials.
+  [[nodiscard]] client::Options options(std::vector<client::Endpoint> endpoints) const;
   // For calls as the user that --user names. Throws Failure.
   [[nodiscard]] client::Metadata credentials(const std::vector<client::Endpoint>& endpoints) const;
 
@@ -98,7 +100,6 @@ class Command {
   CLI::Option* common(CLI::Option* option);
   [[nodiscard]] std::shared_ptr<tls::Context> tls() const;
   [[nodiscard]] std::vector<client::Endpoint> endpoints_of(const std::string& model) const;
-  [[nodiscard]] client::Options options(std::vector<client::Endpoint> endpoints) const;
   [[nodiscard]] std::expected<client::Metadata, client::Status> log_in(
       const std::vector<client::Endpoint>& endpoints) const;
   [[nodiscard]] std::string advice_on(const std::string& failure) const;

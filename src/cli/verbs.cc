@@ -33,6 +33,7 @@ std::span<const ClientVerb> client_verbs() {
       ClientVerb{"user", "add, delete, get, list, passwd, grant-role, revoke-role", &user},
       ClientVerb{"role", "add, delete, get, list, grant-permission, revoke-permission", &role},
       ClientVerb{"auth", "whether clients must say who they are: enable, disable, status", &auth},
+      ClientVerb{"proxy", "serve etcd's API from what enough nodes say alike", &voting_proxy},
       ClientVerb{"bench", "load a cluster and measure it", &bench},
       ClientVerb{"completion", "shell completion for bash, zsh, fish", &completion},
   };

@@ -32,6 +32,7 @@ int alarm(std::vector<std::string> args);
 int user(std::vector<std::string> args);
 int role(std::vector<std::string> args);
 int auth(std::vector<std::string> args);
+int voting_proxy(std::vector<std::string> args);
 int bench(std::vector<std::string> args);
 int completion(std::vector<std::string> args);
 

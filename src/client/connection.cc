@@ -239,6 +239,7 @@ void Connection::cancel(CallId call) { impl_->cancel(call); }
 void Connection::keep_alive(std::chrono::nanoseconds period, std::chrono::nanoseconds patience) {
   impl_->keep_alive(period, patience);
 }
+void Connection::limit_messages(std::uint32_t bytes) { impl_->message_limit = bytes; }
 void Connection::close(const std::string& why) { impl_->fail(why); }
 
 }  // namespace quorate::client

@@ -61,6 +61,9 @@ class Connection {
   // `patience`.
   void keep_alive(std::chrono::nanoseconds period, std::chrono::nanoseconds patience);
 
+  // A call fails when a larger message is announced.
+  void limit_messages(std::uint32_t bytes);
+
   // Ends every call with `unavailable`.
   void close(const std::string& why);
 

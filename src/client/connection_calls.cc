@@ -177,12 +177,13 @@ int Connection::Impl::on_header(nghttp2_session* session, const nghttp2_frame* f
 }
 
 int Connection::Impl::on_data(nghttp2_session* session, std::uint8_t, std::int32_t stream,
-                              const std::uint8_t* data, std::size_t size, void*) {
+                              const std::uint8_t* data, std::size_t size, void* self_pointer) {
   auto* call = static_cast<Call*>(nghttp2_session_get_stream_user_data(session, stream));
   if (!call || !call->handler || call->http_status != 200) return 0;
-  const bool good = call->in.feed(text(data, size), [&](std::string_view message) {
+  const auto deliver = [&](std::string_view message) {
     if (call->handler) call->handler->on_message(message);
-  });
+  };
+  const bool good = call->in.feed(text(data, size), deliver, static_cast<Impl*>(self_pointer)->message_limit);
   if (!good) nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, stream, NGHTTP2_INTERNAL_ERROR);
   return 0;
 }

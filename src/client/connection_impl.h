@@ -80,6 +80,7 @@ struct Connection::Impl : std::enable_shared_from_this<Connection::Impl> {
   bool flush_posted = false;
   bool receiving = false;  // in nghttp2's callbacks: what they send leaves when they are through
   bool is_open = false;
+  std::uint32_t message_limit = 0x7fffffff;
   std::string lost_because;
   bool heard = true;                         // since the last keep-alive
   std::vector<std::unique_ptr<Call>> calls;  // every Call ever made

@@ -159,9 +159,9 @@ class Server:
 class Cluster:
     """`quorate dev` and its nodes."""
 
-    def __init__(self, directory, *arguments):
+    def __init__(self, directory, *arguments, program=(QUORATE,)):
         self.directory = directory
-        command = [QUORATE, 'dev', '--data', directory, *arguments]
+        command = [*program, 'dev', '--data', directory, *arguments]
         if not os.path.exists(directory):  # else the nodes keep their addresses
             command += ['--port', str(dev_port())]
         self.log = directory + '.out'
