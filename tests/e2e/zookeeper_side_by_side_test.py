@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Debian's ZooKeeper and ours are asked the same, at random, and must say the same: errors, paths, stats, children,
 events. What may differ is left out: the time of day, the first zxid, ids of sessions, and the order of lists."""
+import base64
+import hashlib
 import os
 import random
 import shutil
@@ -13,14 +15,17 @@ import tempfile
 from cluster import QUORATE, free_port, run, stop, wait_for
 
 JAR = '/usr/share/java/zookeeper.jar'
-SEEDS = int(os.environ.get('SEEDS', '10'))
-REQUESTS = 150
+SEEDS = int(os.environ.get('SEEDS', '40'))
+REQUESTS = int(os.environ.get('REQUESTS', '150'))
 TEMPORARY = tempfile.mkdtemp(prefix='quorate-side-by-side-')
 
 CREATE, DELETE, EXISTS, GET, SET, GET_ACL, SET_ACL, LIST, SYNC, LIST2, CHECK, MULTI, CREATE2 = 1, 2, 3, 4, 5, 6, 7, 8, 9, 12, 13, 14, 15
 CHECK_WATCHES, REMOVE_WATCHES, CONTAINER, TTL, MULTI_READ = 17, 18, 19, 21, 22
 SET_WATCHES, EPHEMERALS, COUNT, SET_WATCHES2, ADD_WATCH, CLOSE, ERROR = 101, 103, 104, 105, 106, -11, -1
 WORLD = [(31, 'world', 'anyone')]
+AUTH, SUPER = 100, 'super:secret'
+SUPER_DIGEST = ('DigestAuthenticationProvider.superDigest=super:' +
+                base64.b64encode(hashlib.sha1(SUPER.encode()).digest()).decode())
 
 
 def number(value):
@@ -193,12 +198,14 @@ def draw_request(draw):
     if choice < 0.8:
         return draw.choice([EXISTS, GET, LIST, LIST2]), path + watch
     kind = draw.choice([GET_ACL, SET_ACL, SYNC, COUNT, EPHEMERALS, ADD_WATCH, REMOVE_WATCHES, MULTI_READ])
+    if (kind, path) in ((COUNT, text('')), (EPHEMERALS, text('/\x01'))):  # see docs/guide/from-zookeeper.md
+        return kind, text('/')
     if kind == SET_ACL:
         return kind, path + acl(draw_acl(draw)) + number(draw.choice([-1, -1, 0, 1]))
     if kind == ADD_WATCH and draw.once:
         return EXISTS, path + flag(True)
     if kind == ADD_WATCH:
-        return kind, path + number(draw.randint(0, 1))
+        return kind, path + number(draw.recursive)
     if kind == REMOVE_WATCHES:
         return kind, path + number(draw.randint(1, 3) if draw.once else 3)
     if kind == MULTI_READ:
@@ -221,10 +228,11 @@ def same_answers_to_the_same_requests():
         os.makedirs(folder)
         with open(folder + '.cfg', 'w', encoding='utf-8') as file:
             file.write(f'tickTime=2000\ndataDir={folder}\nclientPort={port}\nclientPortAddress=127.0.0.1\n'
-                       'admin.enableServer=false\nmaxClientCnxns=0\n')
+                       f'admin.enableServer=false\nmaxClientCnxns=0\n{SUPER_DIGEST}\n')
         command = [QUORATE, 'serve', '--config', folder + '.cfg']
         if name == 'theirs':
             command = ['java', '-Xmx256m', '-Dzookeeper.extendedTypesEnabled=true', '-Dzookeeper.forceSync=no', '-cp', JAR,
+                       '-XX:TieredStopAtLevel=1', '-Dznode.container.checkIntervalMs=86400000',
                        'org.apache.zookeeper.server.ZooKeeperServerMain', folder + '.cfg']
         with open(folder + '.log', 'wb') as log:
             processes.append(subprocess.Popen(command, stdout=log, stderr=log, stdin=subprocess.DEVNULL))
@@ -241,6 +249,7 @@ def same_answers_to_the_same_requests():
 def compare(seed, ports):
     draw = random.Random(seed)
     draw.once = seed % 2 == 0  # only since 3.9 one path can be watched once and for good, each for itself
+    draw.recursive = seed % 4 == 1  # likewise for the two kinds of persistent watches
     servers = [Server(), Server()]
     clients = [[Client(port, server) for port, server in zip(ports, servers)] for _ in range(2)]
     for step in range(REQUESTS):
@@ -259,6 +268,9 @@ def compare(seed, ports):
             if client not in clean[0]:
                 told(client, CLOSE, b'')
     for client in clean[0]:
+        # Without this, one access list on the root would make all later sequences end in NoAuth.
+        client.ask(AUTH, number(0) + text('digest') + text(SUPER))
+        assert client.ask(SET_ACL, text('/') + acl(WORLD) + number(-1))[1] == 0
         remove_all(client, '/')
         told(client, CLOSE, b'')
 
@@ -266,9 +278,8 @@ def compare(seed, ports):
 def remove_all(client, path):
     _, error, children = client.ask(LIST, text(path) + flag(False))
     for child in children if error == 0 else []:
-        if path != '/' or child != b'zookeeper':
-            remove_all(client, path.rstrip('/') + '/' + child.decode())
-    if path != '/':
+        remove_all(client, path.rstrip('/') + '/' + child.decode())
+    if path not in ('/', '/zookeeper', '/zookeeper/quota', '/zookeeper/config'):
         client.ask(DELETE, text(path) + number(-1))
 
 
