@@ -37,6 +37,21 @@ TEST(ZabElection, WhoReachesNoQuorumDoesNotStand) {
   EXPECT_TRUE(node.sent<Notification>().back().message.stands);
 }
 
+TEST(ZabReconfiguration, ARemovedMemberConfirmsItsRemovalOnlyWhenThatIsDurable) {
+  TestNode node(n3);
+  node.join(n1, 1);
+  const Entry removal{Epoch(1), Index(1), EntryKind::membership, codec::encode(test::membership_of({1, 2}))};
+  node.receive(n1, Propose{Epoch(1), Index(), {removal}, Index(1)});
+  const auto confirmed = [&](std::uint64_t round) {
+    node.forget();
+    node.receive(n1, Ping{Epoch(1), round, Index(1), true, false});
+    return node.sent<Ping>().at(0).message.commit;
+  };
+  EXPECT_EQ(confirmed(1), Index());
+  node.sync();
+  EXPECT_EQ(confirmed(2), Index(1));
+}
+
 Notification elected(NodeId leader, Zxid last) {
   return {ServerState::leading, leader, last.epoch, last, false, true, {}};
 }

@@ -164,8 +164,9 @@ void Zab::on(Context& c, NodeId from, const Ping& m) {
   // alone: it must not wait for the log, or a slow disk would look like a lost node.
   bound_until_ = c.env.now + settings_.election_timeout;
   flush(c);
-  // Who is no member any more tells how far it knows that: then it is left alone.
-  const Index known = membership().find(settings_.self) == nullptr ? commit_ : Index();
+  // A removed member tells how far it knows the commits, and the leader then stops serving it. Only what is
+  // durable counts: after a crash the member would know nothing of its removal, and nobody would tell it.
+  const Index known = membership().find(settings_.self) == nullptr ? std::min(commit_, durable_) : Index();
   send(c, from, Ping{m.epoch, m.round, known, false, in_step_}, accepted_ticket_);
 }
 
