@@ -133,6 +133,15 @@ TEST(Multi, MalformedOnesAreRefusedWhole) {
   EXPECT_EQ(run(replica, Parts()).body, Parts().end());
 }
 
+TEST(Multi, TheAnswerToManyReadsIsBounded) {
+  Replica replica;
+  replica.create("/a", std::string(1U << 20U, 'x'));
+  Parts parts;
+  for (int i = 0; i < 40; ++i) parts.add(OpCode::get_data, PathAndWatchRequest{"/a"});
+  const Answer answer = parse_answer(replica.model().read(0, OpCode::multi_read, parts.end()));
+  EXPECT_EQ(answer.error, Error::marshalling_error);
+}
+
 TEST(Multi, ManyReadsEachHaveTheirError) {
   Replica replica;
   replica.create("/a", "1");

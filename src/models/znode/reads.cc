@@ -196,8 +196,11 @@ void Implementation::get_ephemerals(const Reader& who, std::string_view prefix, 
 
 // Each with its own error.
 Error Implementation::read_many(const Reader& who, std::string_view body, std::string& response) {
+  // A request of a megabyte can name a node of a megabyte 60,000 times.
+  constexpr std::size_t largest_response = 32U << 20U;
   jute::Reader in(body);
   while (true) {
+    if (response.size() > largest_response) return Error::marshalling_error;
     MultiHeader header;
     jute::read(in, header);
     if (!in.ok()) return Error::marshalling_error;
