@@ -8,7 +8,11 @@ namespace quorate::api::zookeeper {
 Pulse::Pulse(Pulses& all, std::int64_t session, Clock::duration timeout)
     : all_(all), session_(session), timeout_(timeout), told_(Clock::now()) {}
 
-Pulse::~Pulse() { all_.remove(*this); }
+// What was heard just before the connection ended counts, too. Otherwise the session would expire early.
+Pulse::~Pulse() {
+  if (place_ != nowhere) all_.due_.push_back(session_);
+  all_.remove(*this);
+}
 
 void Pulse::heard() {
   if (place_ == nowhere) all_.add(*this);
