@@ -32,6 +32,7 @@ struct Zookeeper {                 // of a keyspace with that model; zoo.cfg's n
   bool enforce_quota = false;     // (enforceQuota) else quotas only count
   std::string servers;            // (server.N) the lines of /zookeeper/config; empty: the members
   bool metrics_may_fail = false;  // a port for metrics that is taken is no reason not to start
+  bool reconfig = false;          // (reconfigEnabled) clients may change the members
 };
 
 // Of JSON Web Tokens, by which users are known: files, and how they sign (api/etcd/jwt.h).

@@ -162,6 +162,7 @@ Zookeeper read_zookeeper(Section& section) {
   settings.super_digest = section.text("super_digest", "");
   settings.skip_acl = section.flag("skip_acl", false);
   settings.enforce_quota = section.flag("enforce_quota", false);
+  settings.reconfig = section.flag("reconfig", false);
   section.finish();
   return settings;
 }

@@ -17,6 +17,8 @@
 #include "registry/registry.h"
 #include "runtime/holdings.h"
 #include "server/restore.h"
+#include "server/zoo_joining.h"
+#include "server/zoo_members.h"
 
 namespace quorate::server {
 namespace {
@@ -63,6 +65,11 @@ std::vector<Answer> ask_members(const Config& config, NodeId self, std::chrono::
 
 // It would vote a second time, and count for entries that it no longer has.
 std::unexpected<std::string> started_before(const Config& config, NodeId id) {
+  if (lists_zoo_servers(config)) {
+    return std::unexpected(config.name + " took part before, and its data is not in " + config.data +
+                           ". Bring the data back. Or remove the server by `reconfig`, start it, and add it "
+                           "again; that needs reconfigEnabled=true at all servers");
+  }
   return std::unexpected(
       "member " + to_hex(id) +
       " has already been bootstrapped: it took part before, and what it promised then is not in "
@@ -197,6 +204,7 @@ Identified as_kept(const Config& config, const runtime::Identity& kept) {
     return std::unexpected("data directory " + config.data + " belongs to cluster \"" + kept.token +
                            "\", the configuration says \"" + config.cluster + "\"");
   }
+  if (lists_zoo_servers(config) && server_number(config.id) == server_number(kept.node)) return kept;
   if (!config.id.none() && config.id != kept.node && !config.join) {
     return std::unexpected("data directory " + config.data + " belongs to node " + to_string(kept.node) +
                            ", the configuration says " + to_string(config.id) +
@@ -215,7 +223,8 @@ Identified identify(const Config& config, const runtime::DataDirectory& director
     return unless_started_before(config, *std::move(identity), true, dial_tls);
   }
   if (config.join) return Joining(config, dial_tls).run();
-  return unless_started_before(config, first_identity(config), false, dial_tls);
+  auto identity = join_ensemble(config, dial_tls).value_or(first_identity(config));
+  return unless_started_before(config, std::move(identity), false, dial_tls);
 }
 
 }  // namespace quorate::server

@@ -12,7 +12,7 @@
 #include "server/properties.h"
 #include "server/section.h"
 #include "server/setting.h"
-#include "server/zoo_servers.h"
+#include "server/zoo_members.h"
 
 namespace quorate::server {
 namespace {
@@ -38,6 +38,7 @@ class ZooCfg {
     keyspace_.model = "zookeeper";
     keyspace_.protocol = zookeepers_protocol;
     keyspace_.protocol_at_first = true;  // there is no key to name another that it was changed to
+    read_quorum_tls();
     read_servers();
     read_client_ports();
     read_tls();
@@ -81,7 +82,7 @@ class ZooCfg {
     return text == "true" || text == "yes";
   }
   Duration milliseconds(const std::string& key, int fallback) {
-    return std::chrono::milliseconds(number(key, fallback, 0, 86'400'000));
+    return std::chrono::milliseconds(std::max(0, number(key, fallback, -1, 86'400'000)));  // -1: the default
   }
 
   void add_dynamic_file() {
@@ -107,11 +108,13 @@ class ZooCfg {
       }
       std::uint64_t id = 0;
       const char* end = key.data() + key.size();
-      if (std::from_chars(key.data() + server_prefix.size(), end, id).ptr != end || id == 0 || id > 255)
-        fail(key, "a server has a number from 1 to 255");
+      const auto parsed = std::from_chars(key.data() + server_prefix.size(), end, id);
+      if (parsed.ec != std::errc() || parsed.ptr != end || id > highest_server_number)
+        fail(key, fmt::format("a server has a number from 0 to {}", highest_server_number));
       auto server = parse_zoo_server(at->second.value);
       if (!server) fail(key, server.error());
       if (server->has_more) warn(key, "of its addresses only the first is used");
+      server->peer.tls = config_.peer_tls.has_value();
       servers[id] = std::move(*server);
       at = all_.erase(at);
     }
@@ -129,8 +132,8 @@ class ZooCfg {
     }
     const auto text = trimmed(line);
     std::uint64_t id = 0;
-    const bool is_number =
-        std::from_chars(text.data(), text.data() + text.size(), id).ptr == text.data() + text.size();
+    const auto parsed = std::from_chars(text.begin(), text.end(), id);
+    const bool is_number = parsed.ec == std::errc() && parsed.ptr == text.end();
     if (!is_number || !servers.contains(id))
       throw Wrong{fmt::format("{}:1: \"{}\" is not the number of a server in {}", name, text, file_)};
     return id;
@@ -138,23 +141,25 @@ class ZooCfg {
 
   void read_servers() {
     const auto servers = server_lines();
-    const bool ensemble = servers.size() >= 2;
-    config_.id = NodeId(servers.empty() ? 1 : servers.begin()->first);
-    if (ensemble) config_.id = NodeId(my_id(servers));
+    const bool ensemble = servers.size() >= (flag("standaloneEnabled", true) ? 2U : 1U);
+    std::uint64_t mine = servers.empty() ? 1 : servers.begin()->first;
+    if (servers.size() >= 2) mine = my_id(servers);
+    config_.id = id_of_server(mine);
+    keyspace_.zookeeper.reconfig = flag("reconfigEnabled", false);
     for (const auto& [id, line] : servers) {
       if (ensemble) keyspace_.zookeeper.servers += fmt::format("{}={}\n", key_of(id), to_string(line));
-      if (line.observer) config_.observers.insert(NodeId(id));
-      config_.members[NodeId(id)] = {
+      if (line.observer) config_.observers.insert(id_of_server(id));
+      config_.members[id_of_server(id)] = {
           .name = key_of(id), .peer_urls = {net::to_url(line.peer)}, .client_urls = {}};
     }
     if (!servers.empty() && config_.observers.size() == servers.size())
       fail(key_of(servers.begin()->first), "all servers are observers: none has a vote");
     read_peer_type();
-    if (const auto own = servers.find(config_.id.value); own != servers.end()) {
+    if (const auto own = servers.find(mine); own != servers.end()) {
       if (own->second.client) keyspace_.listen.push_back(*own->second.client);
       if (ensemble) config_.listen_peers = {own->second.peer};
     }
-    config_.name = key_of(config_.id.value);
+    config_.name = key_of(mine);
     auto& own = config_.members[config_.id];
     own.name = config_.name;
     if (!ensemble) own.peer_urls.clear();  // ZooKeeper runs by itself then, too
@@ -173,7 +178,7 @@ class ZooCfg {
     const bool observes = config_.observers.contains(config_.id);
     if ((type == "observer") != observes)
       warn("peerType", fmt::format("{} says that this server {} vote, and that counts",
-                                   key_of(config_.id.value), observes ? "has no" : "has a"));
+                                   key_of(server_number(config_.id)), observes ? "has no" : "has a"));
   }
   static std::string key_of(std::uint64_t id) { return std::string(server_prefix) + std::to_string(id); }
 
@@ -192,34 +197,43 @@ class ZooCfg {
     if (keyspace_.listen.empty()) fail("clientPort", "is not set: where clients connect, usually 2181");
   }
 
-  void read_tls() {
-    const std::string store = take("ssl.keyStore.location");
-    const std::string trust = take("ssl.trustStore.location");
-    const std::string wanted = take("ssl.clientAuth");
-    const bool needed =
-        std::ranges::any_of(keyspace_.listen, [](const net::Address& address) { return address.tls; });
-    if (!needed) return;
-    const auto pem = [&](const std::string& key, const std::string& file) {
-      if (file.empty()) fail(key, "is not set, and secureClientPort needs it");
-      if (!file.ends_with(".pem"))
+  // `prefix` is "ssl." for clients and "ssl.quorum." for links between servers. `asker` is the key that needs
+  // it.
+  tls::Settings read_stores(const std::string& prefix, const std::string& asker, bool always_trust) {
+    const auto pem = [&](const std::string& store) {
+      const std::string key = prefix + store + ".location";
+      std::string file = take(key);
+      const std::string type = take(prefix + store + ".type");
+      if (file.empty()) fail(key, "is not set, and " + asker + " needs it");
+      if (!file.ends_with(".pem") && type != "PEM" && type != "pem")
         fail(key, file + " is no .pem file; `openssl pkcs12 -nodes` makes one of a PKCS12 store");
       return file;
     };
+    std::string wanted = take(prefix + "clientAuth");
+    std::ranges::transform(wanted, wanted.begin(), [](unsigned char c) { return std::tolower(c); });
     tls::Settings tls;
-    tls.names = {.certificate = "ssl.keyStore.location",
-                 .key = "ssl.keyStore.location",
-                 .ca = "ssl.trustStore.location"};
-    tls.certificate = tls.key = pem("ssl.keyStore.location", store);
     tls.verify = wanted.empty() || wanted == "need";
-    if (tls.verify) tls.ca = pem("ssl.trustStore.location", trust);
-    if (wanted == "want") warn("ssl.clientAuth", "clients are asked for no certificate");
-    keyspace_.tls = std::move(tls);
+    if (wanted == "want") warn(prefix + "clientAuth", "clients are asked for no certificate");
+    if (!tls.verify && wanted != "want" && wanted != "none")
+      fail(prefix + "clientAuth", "must be need, want or none");
+    tls.names.certificate = tls.names.key = prefix + "keyStore.location";
+    tls.names.ca = prefix + "trustStore.location";
+    tls.certificate = tls.key = pem("keyStore");
+    if (tls.verify || always_trust) tls.ca = pem("trustStore");
+    return tls;
+  }
+  void read_quorum_tls() {
+    if (flag("sslQuorum", false)) config_.peer_tls = read_stores("ssl.quorum.", "sslQuorum", true);
+  }
+  void read_tls() {
+    if (std::ranges::any_of(keyspace_.listen, &net::Address::tls))
+      keyspace_.tls = read_stores("ssl.", "secureClientPort", false);
   }
 
   void read_limits() {
     Zookeeper& zookeeper = keyspace_.zookeeper;
     zookeeper.tick = milliseconds("tickTime", 2000);
-    if (zookeeper.tick == Duration::zero()) fail("tickTime", "must not be 0");
+    if (zookeeper.tick == Duration::zero()) fail("tickTime", "must be above 0");
     zookeeper.min_session_timeout = milliseconds("minSessionTimeout", 0);
     zookeeper.max_session_timeout = milliseconds("maxSessionTimeout", 0);
     const Duration least = zookeeper.min_session_timeout == Duration::zero() ? 2 * zookeeper.tick
@@ -230,9 +244,8 @@ class ZooCfg {
     zookeeper.max_client_connections = number<std::uint64_t>("maxClientCnxns", 60, 0, 1'000'000);
     zookeeper.max_request_bytes =
         number<std::uint64_t>("jute.maxbuffer", zookeeper.max_request_bytes, 1024, largest_request_bytes);
-    const bool listed = all_.contains("4lw.commands.whitelist");
     zookeeper.words = split(take("4lw.commands.whitelist"), ',');
-    if (!listed) zookeeper.words = {"srvr"};
+    zookeeper.words.emplace_back("srvr");  // ZooKeeper always allows it: `zkServer.sh status` asks it
     zookeeper.super_digest = take("DigestAuthenticationProvider.superDigest");
     zookeeper.skip_acl = flag("skipACL", false);
     zookeeper.enforce_quota = flag("enforceQuota", false);
@@ -262,10 +275,13 @@ class ZooCfg {
       const auto found = all_.find(key);
       return found != all_.end() && found->second.value != "false" && found->second.value != "no";
     };
-    if (on("reconfigEnabled"))
-      warn("reconfigEnabled", "members can not be changed by clients; `reconfig` is refused");
-    if (on("sslQuorum"))
-      warn("sslQuorum", "links between servers are not encrypted from this file; a TOML file can say so");
+    for (const char* key : {"sessionRequireClientSASLAuth", "enforce.auth.enabled"}) {
+      if (on(key))
+        fail(key,
+             "is not supported, and ignoring it would let every client in; use secureClientPort or access "
+             "lists");
+    }
+    if (on("readonlymode.enabled")) warn("readonlymode.enabled", "a server without a quorum serves no reads");
     if (on("portUnification")) warn("portUnification", "a port speaks TLS, or does not");
     if (all_.contains("forceSync") && !on("forceSync"))
       warn("forceSync", "every change is written to disk before it is answered");

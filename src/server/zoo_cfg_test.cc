@@ -69,7 +69,7 @@ TEST_F(ZooCfgFile, IsTakenAsPeopleKeepIt) {
               HasSubstr("\nserver.2=[fd00::2]:2888:3888:participant;0.0.0.0:2181\n"));
   EXPECT_THAT(keyspace.listen, ElementsAre(net::Address{"0.0.0.0", 2181}));
   EXPECT_TRUE(keyspace.listen_metrics.empty());
-  EXPECT_THAT(keyspace.zookeeper.words, ElementsAre("mntr", "ruok"));
+  EXPECT_THAT(keyspace.zookeeper.words, ElementsAre("mntr", "ruok", "srvr"));
   EXPECT_EQ(keyspace.zookeeper.max_client_connections, 60U);
   EXPECT_EQ(keyspace.protocol, "zab");
   EXPECT_THAT(config->warnings, IsEmpty());
@@ -117,6 +117,27 @@ TEST_F(ZooCfgFile, MistakesAreNamedWithTheirPlace) {
               HasSubstr("zoo.cfg:6: ssl.keyStore.location: /k.jks is no .pem file"));
   EXPECT_THAT(error_of("dataDir=DIR\nclientPort=1\ntickTime=100\nminSessionTimeout=5000\n"),
               HasSubstr("minSessionTimeout"));
+}
+
+TEST_F(ZooCfgFile, NumbersMayBeginAtZeroAndTimeoutsBeMinusOne) {
+  const std::string text =
+      "dataDir=DIR\nclientPort=1\nminSessionTimeout=-1\nserver.0=a:1:2\nserver.1000=b:1:2\n";
+  be("\n");
+  EXPECT_THAT(error_of(text), HasSubstr("is not the number of a server"));
+  be("0");
+  ASSERT_EQ(error_of(text), "taken");
+  EXPECT_EQ(parse(text)->name, "server.0");
+  EXPECT_FALSE(parse(text)->id.none());
+}
+
+TEST_F(ZooCfgFile, ProtectionIsNeverDroppedInSilence) {
+  const std::string text =
+      "dataDir=DIR\nsecureClientPort=1\nssl.keyStore.location=k.pem\nssl.trustStore.location=t.pem\n";
+  EXPECT_TRUE(parse(text + "ssl.clientAuth=NEED").value().keyspaces.at(0).tls.value().verify);
+  EXPECT_THAT(error_of(text + "ssl.clientAuth=required"), HasSubstr("zoo.cfg:5: ssl.clientAuth: must be"));
+  EXPECT_THAT(error_of(text + "enforce.auth.enabled=true"),
+              HasSubstr("zoo.cfg:5: enforce.auth.enabled: is not"));
+  EXPECT_THAT(error_of(text + "sslQuorum=true"), HasSubstr("ssl.quorum.keyStore.location: is not set"));
 }
 
 TEST(Properties, AreReadAsJavaReadsThem) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
 #include "api/etcd/process_metrics.h"
@@ -15,20 +14,7 @@ namespace {
 using api::zookeeper::Role;
 using api::zookeeper::Standing;
 
-// The first members as ZooKeeper's `server.N` lines. A node that joined knows only whom it asked.
-std::string member_lines(const Config& node, const Zookeeper& config) {
-  if (!config.servers.empty() || node.join || node.members.size() < 2) return config.servers;
-  std::string lines;
-  for (const auto& [id, info] : node.members) {
-    const auto address = net::parse_address(info.peer_urls.empty() ? "" : info.peer_urls.front());
-    if (!address) continue;
-    lines += fmt::format("server.{}={}:{}:{}\n", id.value, net::to_string(*address), address->port,
-                         node.observers.contains(id) ? "observer" : "participant");
-  }
-  return lines;
-}
-
-api::zookeeper::Settings settings_of(const Served& served, const std::string& members) {
+api::zookeeper::Settings settings_of(const Served& served) {
   using std::chrono::duration_cast;
   using std::chrono::milliseconds;
   const Zookeeper& config = served.config.zookeeper;
@@ -51,7 +37,7 @@ api::zookeeper::Settings settings_of(const Served& served, const std::string& me
     (address.tls ? settings.secure_client_port : settings.client_port) = address.port;
   settings.data_directory = served.node_config.data;
   settings.log_directory = served.node_config.log_directory;
-  settings.members = members;
+  settings.members = config.servers;
   return settings;
 }
 
@@ -68,18 +54,14 @@ http::Limits port_limits(const Served& served) {
 
 ZookeeperKeyspace::ZookeeperKeyspace(const Served& served)
     : served_(served),
-      members_(member_lines(served.node_config, served.config.zookeeper)),
-      port_(served.node.context(), static_cast<api::zookeeper::Backend&>(*this),
-            settings_of(served, members_)),
+      ensemble_(served),
+      port_(served.node.context(), static_cast<api::zookeeper::Backend&>(*this), settings_of(served)),
       pages_(port_),
       listeners_(served) {
   pages_.backlog->limit = served.answer_bytes;
 }
 
-ZookeeperKeyspace::~ZookeeperKeyspace() {
-  *alive_ = false;
-  served_.keyspace.on_leader_changed(nullptr);
-}
+ZookeeperKeyspace::~ZookeeperKeyspace() { served_.keyspace.on_leader_changed(nullptr); }
 
 std::expected<void, std::string> ZookeeperKeyspace::listen() {
   if (auto opened = listeners_.open_tls({}); !opened) return opened;
@@ -98,21 +80,9 @@ std::expected<void, std::string> ZookeeperKeyspace::listen() {
 }
 
 void ZookeeperKeyspace::start(std::function<void()> ready) {
-  served_.keyspace.on_leader_changed([this] { publish_members(); });
-  publish_members();
+  served_.keyspace.on_leader_changed([this] { ensemble_.look_soon(); });
+  ensemble_.start();
   listeners_.await_leader(std::move(ready));
-}
-
-// Whoever leads tells all. The model changes nothing where it is told what it knows.
-void ZookeeperKeyspace::publish_members() {
-  if (members_.empty() || served_.keyspace.leader() != served_.node.id()) return;
-  served_.node.post([this, alive = alive_] {
-    if (!*alive) return;
-    const models::znode::Configure configure{
-        members_.substr(0, members_.size() - 1),  // without the last line's end
-        api::zookeeper::wall_clock()};
-    served_.keyspace.propose(models::znode::encode(configure), [](const replica::Outcome<Bytes>&) {});
-  });
 }
 
 void ZookeeperKeyspace::shutdown(std::function<void()> done) { listeners_.shutdown(std::move(done)); }
@@ -123,12 +93,13 @@ Standing ZookeeperKeyspace::standing() const {
   const auto members = keyspace.status().membership;
   Standing standing{.voters = static_cast<std::size_t>(std::ranges::count_if(
                         members.members, [&](const Member& m) { return members.votes(m.id); }))};
-  standing.leader = keyspace.leader().value;
+  standing.leader = server_number(keyspace.leader());
   if (keyspace.leader() != served_.node.id()) {
     standing.role = keyspace.learner() ? Role::observer : Role::follower;
     return standing;
   }
-  standing.role = members.members.size() == 1 ? Role::standalone : Role::leader;
+  const bool alone = members.members.size() == 1 && served_.config.zookeeper.servers.empty();
+  standing.role = alone ? Role::standalone : Role::leader;
   for (const auto& peer : served_.node.peers()) {
     if (peer.connected && members.find(peer.id) != nullptr)
       ++(members.votes(peer.id) ? standing.followers : standing.observers);

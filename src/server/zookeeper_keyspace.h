@@ -3,13 +3,13 @@
 #pragma once
 
 #include <functional>
-#include <memory>
 #include <string>
 
 #include "api/zookeeper/admin.h"
 #include "api/zookeeper/backend.h"
 #include "api/zookeeper/port.h"
 #include "server/listeners.h"
+#include "server/zoo_ensemble.h"
 
 namespace quorate::server {
 
@@ -24,8 +24,10 @@ class ZookeeperKeyspace final : public Service, private api::zookeeper::Backend 
   [[nodiscard]] runtime::Keyspace& keyspace() override { return served_.keyspace; }
 
  private:
-  void publish_members();
-
+  void administer(models::znode::Request request, replica::Done done) override {
+    ensemble_.administer(std::move(request), std::move(done));
+  }
+  [[nodiscard]] std::string servers() const override { return ensemble_.text(); }
   void propose(Bytes command, replica::Done done, std::uint64_t stream) override {
     served_.keyspace.propose(std::move(command), std::move(done), stream);
   }
@@ -41,11 +43,10 @@ class ZookeeperKeyspace final : public Service, private api::zookeeper::Backend 
   void write_metrics(std::string& out) const override;
 
   const Served served_;
-  const std::string members_;  // as /zookeeper/config has them
+  ZooEnsemble ensemble_;
   api::zookeeper::Port port_;
   api::zookeeper::AdminPages pages_;
   Listeners listeners_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
 }  // namespace quorate::server

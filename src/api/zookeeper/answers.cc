@@ -4,6 +4,7 @@
 
 #include "api/zookeeper/conversation.h"
 #include "api/zookeeper/port.h"
+#include "core/codec.h"
 
 namespace quorate::api::zookeeper {
 
@@ -51,7 +52,7 @@ constexpr std::int64_t all_events = std::numeric_limits<std::int64_t>::max();
 
 void Conversation::ask(const znode::RequestHeader& header, std::string_view body) {
   Asked asked{.xid = header.xid, .type = header.type, .size = body.size(), .at = Clock::now()};
-  if (znode::is_command(header.type)) {
+  if (znode::is_command(header.type) || znode::is_administration(header.type)) {
     auto& request = std::get<znode::Request>(request_);
     request.type = static_cast<std::int32_t>(header.type);
     request.time = wall_clock();
@@ -97,17 +98,26 @@ bool Conversation::advance_once() {
 
 bool Conversation::start(Asked& asked) {
   const bool command = znode::is_command(asked.type);
-  if (!command && asked.type != OpCode::sync && next_ != 0) return false;
+  // A change of the ensemble takes several commands, so it runs alone.
+  const bool administers = znode::is_administration(asked.type);
+  if (next_ != 0 && (administers || znode::is_administration(asked_.front().type))) return false;
+  // Reads wait for the client to take its answers. A thousand large ones would otherwise be made at once.
+  const bool unread = output_bytes_ >= port_.settings().max_unread;
+  if (!command && asked.type != OpCode::sync && (next_ != 0 || unread)) return false;
   const std::uint64_t number = first_ + next_++;
-  if (command) {
+  const auto when_done = [this, number] {
+    return [this, alive = alive_, number](replica::Outcome<Bytes> outcome) {
+      if (*alive) finished(number, std::move(outcome));
+    };
+  };
+  if (administers) {
+    asked.step = Step::under_way;
+    port_.backend().administer(std::get<znode::Request>(codec::decode<znode::Command>(asked.body).value()),
+                               when_done());
+  } else if (command) {
     asked.step = Step::under_way;
     proposing_ = true;
-    port_.backend().propose(
-        asked.body,
-        [this, alive = alive_, number](replica::Outcome<Bytes> outcome) {
-          if (*alive) finished(number, std::move(outcome));
-        },
-        attachment_);
+    port_.backend().propose(asked.body, when_done(), attachment_);
     proposing_ = false;
   } else if (asked.type == OpCode::sync) {
     asked.step = Step::under_way;
@@ -236,7 +246,7 @@ bool Conversation::produce(std::string& out, std::size_t about) {
   const std::size_t taken = output_.take(out, about);
   output_bytes_ -= taken;
   port_.counts.bytes_sent += taken;
-  hear_more();
+  advance();
   return true;
 }
 

@@ -18,8 +18,8 @@ constexpr std::size_t length_size = 4;
 // What a client may ask for behind its greeting.
 bool is_request(znode::OpCode type) {
   const auto code = static_cast<std::int32_t>(type);
-  return type == znode::OpCode::close_session || (code >= 1 && code <= 22 && code != 10) ||
-         (code >= 101 && code <= 107);
+  return type == znode::OpCode::close_session || type == znode::protocol_op ||
+         (code >= 1 && code <= 22 && code != 10) || (code >= 101 && code <= 107);
 }
 
 }  // namespace
@@ -111,8 +111,6 @@ void Conversation::hear(std::string_view frame) {
   } else if (header.type == znode::OpCode::sasl) {  // needs Kerberos, or a file of passwords: neither is here
     reply(header.xid, znode::Error::auth_failed);
     end();
-  } else if (header.type == znode::OpCode::reconfig) {  // members are changed otherwise
-    reply(header.xid, znode::Error::reconfig_disabled);
   } else if (!is_request(header.type)) {
     reply(header.xid, znode::Error::unimplemented);
     end();
@@ -199,7 +197,11 @@ void Conversation::prove(const znode::RequestHeader& header, std::string_view bo
   const auto known = [&](std::string_view scheme) {
     return std::ranges::find(identities, scheme, &znode::Identity::scheme) != identities.end();
   };
-  if (packet && packet->scheme == "digest") {
+  // Every command carries the identities into the log.
+  constexpr std::size_t most_identities = 256;
+  constexpr std::size_t longest_proof = 4096;
+  if (packet && packet->scheme == "digest" && identities.size() < most_identities &&
+      packet->auth.size() <= longest_proof) {
     auto proven = znode::digest_identity(packet->auth);
     if (proven.id == port_.settings().super_digest && !known("super"))
       identities.push_back(znode::super_identity());

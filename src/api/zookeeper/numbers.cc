@@ -157,11 +157,11 @@ std::vector<std::pair<std::string, std::string>> configuration(const Port& port)
       {"clientPortListenBacklog", "-1"},
       {"serverId", std::to_string(settings.server)},
   };
-  if (settings.members.empty()) return all;
+  if (port.backend().servers().empty()) return all;
   all.insert(all.end(), {{"initLimit", std::to_string(settings.init_limit)},
                          {"syncLimit", std::to_string(settings.sync_limit)},
                          {"electionAlg", "3"},
-                         {"peerType", "0"}});
+                         {"peerType", port.backend().standing().role == Role::observer ? "1" : "0"}});
   return all;
 }
 

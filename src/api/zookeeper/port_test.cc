@@ -104,6 +104,40 @@ TEST(ZookeeperPort, RequestsAreCarriedOutAndAnsweredInOrder) {
   for (const std::int32_t xid : {3, 4, 5}) EXPECT_EQ(client.reply().xid, xid);
 }
 
+TEST(ZookeeperPort, AReconfigRunsAloneAndIsAnsweredInItsPlace) {
+  Served served;
+  WireClient client(served);
+  client.open(7);
+  client.ask(1, OpCode::set_data, set_a);
+  client.ask(2, OpCode::reconfig, znode::ReconfigRequest{.leaving_servers = "3"});
+  client.ask(3, OpCode::set_data, set_a);
+  ASSERT_TRUE(client.raw().until([&] { return served.port.unanswered() == 3; }));
+  for (const std::int32_t xid : {1, 2, 3}) {
+    ASSERT_EQ(served.node.proposed.size(), 1U);
+    served.node.commit();
+    EXPECT_EQ(client.reply().xid, xid);
+  }
+}
+
+TEST(ZookeeperPort, ReadsBehindAWriteWaitUntilAnswersAreTaken) {
+  Served served({.max_unread = 100});
+  WireClient client(served);
+  client.open(7);
+  client.ask(0, OpCode::set_data, set_a);
+  for (int xid = 1; xid < 100; ++xid) client.ask(xid, OpCode::get_data, node_a);
+  ASSERT_TRUE(client.raw().until([&] { return served.port.unanswered() == 100; }));
+  served.node.commit();
+  EXPECT_LT(served.node.scripted.reads.size(), 10U);
+  for (int xid = 0; xid < 100; ++xid) ASSERT_EQ(client.reply().xid, xid);
+}
+
+TEST(ZookeeperPort, TheLastRequestOfAConnectionKeepsItsSessionAlive) {
+  Served served;
+  Pulse(served.port.pulses(), 7, std::chrono::hours(1)).heard();
+  ASSERT_TRUE(served.until([&] { return !served.node.touches.empty(); }));
+  EXPECT_THAT(served.node.touches[0].sessions, ElementsAre(7));
+}
+
 TEST(ZookeeperPort, SyncWaitsForTheOthers) {
   Served served;
   WireClient client(served);

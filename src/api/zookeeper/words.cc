@@ -79,8 +79,8 @@ std::string lines(const std::vector<std::pair<std::string, std::string>>& pairs)
 }
 
 std::string word_conf(Port& port) {
-  const auto& members = port.settings().members;
-  return lines(configuration(port)) + (members.empty() ? "" : "membership: \n" + members);
+  const std::string members = port.backend().servers();
+  return lines(configuration(port)) + (members.empty() ? "" : "membership: \n" + members + "\n");
 }
 
 std::string word_envi(Port&) { return "Environment:\n" + lines(environment()); }

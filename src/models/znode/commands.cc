@@ -128,7 +128,8 @@ Implementation::Answered Implementation::execute(const Tick& tick, storage::Tran
 
 Implementation::Answered Implementation::execute(const Configure& configure, storage::Transaction& txn) {
   const auto node = read_node(txn, config_path);
-  if (!node || servers_of(node->data.value_or(Bytes()).view()) == configure.servers) return {};
+  if (!node) return {};
+  if (node->version == -1 && servers_of(node->data.value_or(Bytes()).view()) == configure.servers) return {};
   ++state_.zxid;
   Tree tree = begin(txn, configure.time);
   set_servers(configure.servers, tree);

@@ -11,10 +11,11 @@
 namespace quorate::models::znode {
 
 [[nodiscard]] std::string_view servers_of(std::string_view text);
+[[nodiscard]] std::int64_t version_of(std::string_view text);
 Stat set_servers(std::string_view servers, Tree& tree);
 
-// ZooKeeper's `reconfig`: what it says of servers joining, leaving, or being all there are. The members of
-// the cluster are the host's affair; here it is written down.
+// The logged part of `reconfig`: it checks version and permission, and writes the list. The server has turned
+// the client's request into the whole list (`new_members`), and changes the members afterwards.
 Error reconfigure(std::string_view body, const Requester& who, Tree& tree, std::string& response);
 
 }  // namespace quorate::models::znode

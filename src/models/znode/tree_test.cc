@@ -207,8 +207,8 @@ TEST(Znodes, TheConfigurationIsANode) {
     return replica.ask(OpCode::reconfig, request).error;
   };
   EXPECT_EQ(change({.joining_servers = "server.2=b:2888:3888"}), Error::bad_arguments);
-  EXPECT_EQ(change({.joining_servers = "server.2=b:2888:3888;2181", .cur_config_id = 5}), Error::bad_version);
-  EXPECT_EQ(change({.joining_servers = "server.2=b:2888:3888;2181", .leaving_servers = "1"}), Error::ok);
+  EXPECT_EQ(change({.new_members = "server.2=b:2888:3888;2181", .cur_config_id = 5}), Error::bad_version);
+  EXPECT_EQ(change({.new_members = "server.2=b:2888:3888;2181", .cur_config_id = version}), Error::ok);
   EXPECT_TRUE(replica.data("/zookeeper/config")->starts_with("server.2=b:2888:3888;2181\nversion="));
 }
 

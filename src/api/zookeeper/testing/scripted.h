@@ -75,6 +75,9 @@ class ScriptedNode final : public Backend {
     }
     proposed.emplace_back(std::move(decoded), std::move(done));
   }
+  void administer(znode::Request request, replica::Done done) override {
+    proposed.emplace_back(std::move(request), std::move(done));
+  }
   void read(replicated_log::ReadMode, replica::ReadDone done) override {
     barriers.push_back(std::move(done));
   }
