@@ -10,6 +10,7 @@ import subprocess
 import sys
 
 from cluster import QUORATE, free_port, run, stop, wait_for
+from ensemble import OURS, THEIRS, Ensemble, Session, create, request, znode
 from zookeeper_side_by_side_test import (CLOSE, CREATE, EXISTS, GET, GET_ACL, JAR, LIST, TEMPORARY, WORLD, Client, Reader, Server,
                                          acl, draw_request, flag, long, number, text, told)
 
@@ -64,6 +65,7 @@ def the_data_of_a_server_that_was_killed_is_taken_over():
         file.write(f'tickTime=2000\ndataDir={folder}\nclientPort={port}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n'
                    'maxClientCnxns=0\nmaxSessionTimeout=600000\n')
     server = begin(folder, ['java', '-Xmx256m', '-Dzookeeper.extendedTypesEnabled=true', '-Dzookeeper.snapCount=400', '-cp', JAR,
+                            '-XX:TieredStopAtLevel=1', '-Dzookeeper.forceSync=no', '-Dznode.container.checkIntervalMs=86400000',
                             'org.apache.zookeeper.server.ZooKeeperServerMain', folder + '.cfg'])
     try:
         wait_for(f'port {port}', lambda: Client(port, Server()), 60)
@@ -99,13 +101,58 @@ def the_data_of_a_server_that_was_killed_is_taken_over():
         stop(server)
 
 
+def take_over(servers: Ensemble, n: int, *sources: int) -> str:
+    done = subprocess.run([QUORATE, 'import', 'zookeeper', *map(servers.data, sources), '--config', servers.data(n) + '.cfg'],
+                          capture_output=True, text=True, timeout=60, check=False)
+    assert done.returncode == 0, done.stderr
+    return done.stderr + done.stdout
+
+
+def an_ensemble_with_a_lagging_server_is_taken_over_with_its_sessions() -> None:
+    theirs = (THEIRS[0], '-XX:TieredStopAtLevel=1', *THEIRS[1:])  # starts sooner
+    settings = 'maxSessionTimeout=600000\nsnapCount=100\npreAllocSize=64\nreconfigEnabled=true'
+    with Ensemble(os.path.join(TEMPORARY, 'three'), settings, theirs) as servers:
+        sessions = {n: Session(port).opened() for n, port in servers.ports.items()}
+        for n, session in sessions.items():
+            session.ask(create(f'/of-{n}', ephemeral=True), *(create(f'/early-{n}-{i}') for i in range(50)))
+        lagging = servers.leader()
+        servers.kill(lagging)
+        ahead = servers.leader()
+        servers.ready()
+        writer = Session(servers.ports[ahead]).opened()
+        writer.ask(*(create(f'/late-{i}', b'of the second epoch') for i in range(150)))
+        before = picture(servers.ports[ahead])
+        servers.kill(*servers.processes)
+
+        for n in servers.ports:
+            assert 'no majority' not in take_over(servers, n, lagging, ahead)
+        servers.program = OURS
+        servers.start(*servers.ports)
+        servers.ready()
+        for port in servers.ports.values():
+            after = picture(port)
+            assert {path for path in before | after if before.get(path) != after.get(path)} <= {'/zookeeper/config'}
+        wait_for('the list of servers', lambda: servers.lines[3] in znode(servers.hosts(), 'config')[1])
+        servers.replace_leader()
+        for n, session in sessions.items():
+            session.zxid = writer.zxid  # no answer may have a lower one
+            resumed = Session(servers.ports[n % 3 + 1], session).opened()
+            assert resumed.id == session.id, 'the session was not resumed'
+            resumed.ask(create(f'/new-{n}'), request(CLOSE))
+            assert 'does not exist' in znode(servers.hosts(), 'stat', f'/of-{n}')[1]
+
+        servers.add(4)
+        assert '1 of 3 servers, which is no majority' in take_over(servers, 4, lagging, lagging)
+
+
 def main():
     missing = [tool for tool in ('java', JAR) if not (shutil.which(tool) or os.path.exists(tool))]
     if missing:
         print(f'{" and ".join(missing)} not here (apt install zookeeper): nothing was taken over')
         return 0
     try:
-        return run([the_data_of_a_server_that_was_killed_is_taken_over])
+        return run([the_data_of_a_server_that_was_killed_is_taken_over,
+                    an_ensemble_with_a_lagging_server_is_taken_over_with_its_sessions])
     finally:
         shutil.rmtree(TEMPORARY, ignore_errors=True)
 

@@ -1,15 +1,18 @@
 #include "server/takeover/zookeeper_import.h"
 
 #include <algorithm>
+#include <filesystem>
+#include <fstream>
 #include <optional>
+#include <set>
 #include <utility>
 
-#include "models/znode/configuration.h"
 #include "models/znode/paths.h"
 #include "models/znode/znode_model.h"
 #include "registry/registry.h"
 #include "server/restore.h"
 #include "server/takeover/zookeeper/data_directory.h"
+#include "server/zoo_members.h"
 
 namespace quorate::server::takeover {
 namespace {
@@ -30,18 +33,34 @@ std::expected<const Keyspace*, std::string> choose(const Config& config, const s
                          (name.empty() ? "" : "'" + name + "' ") + "with model = \"zookeeper\"");
 }
 
-// Its servers that vote, as it wrote them down for its clients; none before 3.5, and where there was one.
-std::size_t voters_of(const zookeeper::Past& past) {
-  const auto node = past.tree.nodes().find(znode::config_path);
-  if (node == past.tree.nodes().end() || !node->second.data) return 0;
-  std::size_t voters = 0;
-  std::string_view lines = znode::servers_of(*node->second.data);
-  while (!lines.empty()) {
-    const std::string_view line = lines.substr(0, lines.find('\n'));
-    lines.remove_prefix(std::min(line.size() + 1, lines.size()));
-    if (line.starts_with("server.") && !line.contains(":observer")) ++voters;
+// The servers that ZooKeeper wrote down for its clients; none before 3.5, and where there was only one. The
+// list is emptied: the new servers may have other addresses, and their leader writes those.
+ZooServers take_server_list(zookeeper::PastTree& tree) {
+  const auto found = tree.nodes().find(znode::config_path);
+  if (found == tree.nodes().end()) return {};
+  auto node = found->second;
+  const std::string lines = std::exchange(node.data, "").value_or("");
+  tree.put(znode::config_path, std::move(node));
+  return parse_zoo_servers(lines).value_or(ZooServers());
+}
+
+// An observer acknowledges nothing, and a server that is named twice is one server. Neither adds to a
+// majority.
+std::size_t count_voters_among(const std::vector<ZookeeperDirectory>& directories,
+                               const ZooServers& servers) {
+  std::set<std::string> voters;
+  for (const auto& directory : directories) {
+    std::error_code ignored;
+    auto path = std::filesystem::canonical(directory.data, ignored);
+    if (path.filename() == "version-2") path = path.parent_path();
+    std::uint64_t number = 0;
+    if (!(std::ifstream(path / "myid") >> number)) {
+      voters.insert(path.string());
+    } else if (servers.empty() || (servers.contains(number) && !servers.at(number).observer)) {
+      voters.insert(std::to_string(number));
+    }
   }
-  return voters;
+  return voters.size();
 }
 
 }  // namespace
@@ -63,7 +82,6 @@ std::expected<ZookeeperImport, std::string> import_zookeeper(
                                                directory.log.empty() ? directory.data : directory.log);
     if (!past) return std::unexpected(past.error());
     std::ranges::move(past->remarks, std::back_inserter(report.remarks));
-    ++report.found;
     if (best && past->recency() <= best->recency()) continue;
     report.from = directory.data;
     best = std::move(*past);
@@ -74,7 +92,9 @@ std::expected<ZookeeperImport, std::string> import_zookeeper(
   report.transactions = best->transactions;
   report.nodes = best->tree.nodes().size();
   report.sessions = best->tree.sessions().size();
-  const std::size_t told = voters_of(*best);
+  const ZooServers servers = take_server_list(best->tree);
+  report.found = count_voters_among(directories, servers);
+  const std::size_t told = count_voters(servers);
   report.voters = !best->in_ensemble ? 1 : told != 0 ? told : config.members.size() - config.observers.size();
 
   runtime::RestoreConfig how;
