@@ -1,5 +1,6 @@
 // Nodes of a keyspace with ZooKeeper's model, with the habits of its zkCli.
 #include <algorithm>
+#include <charconv>
 #include <csignal>
 #include <cstdio>
 
@@ -11,6 +12,7 @@
 #include "cli/command.h"
 #include "cli/verbs.h"
 #include "client/zookeeper.h"
+#include "models/znode/extensions.h"
 #include "models/znode/jute.h"
 
 namespace quorate::cli {
@@ -21,7 +23,7 @@ namespace jute = znode::jute;
 using znode::OpCode;
 
 struct ZnodeOptions {
-  std::string path = "/";
+  std::string path = "/zookeeper/config";  // of the verbs that take no path
   std::string data;
   std::string acl = "world:anyone:cdrwa";
   bool with_stat = false;
@@ -31,6 +33,11 @@ struct ZnodeOptions {
   bool container = false;
   std::int64_t ttl = 0;
   std::int32_t version = -1;
+  std::vector<std::string> joining;
+  std::vector<std::string> leaving;
+  std::vector<std::string> members;
+  std::string config_version = "-1";
+  std::string protocol;
 };
 
 std::string what_failed(znode::Error error, const std::string& path) {
@@ -44,6 +51,12 @@ std::string what_failed(znode::Error error, const std::string& path) {
     case znode::Error::invalid_acl: return "Acl is not valid : " + path;
     case znode::Error::bad_arguments: return "The server does not take this path, or these options: " + path;
     case znode::Error::quota_exceeded: return "Quota has exceeded : " + path;
+    case znode::Error::reconfig_disabled:
+      return "Reconfig is disabled: set reconfigEnabled=true at all servers";
+    case znode::Error::reconfig_in_progress: return "Another reconfiguration is in progress";
+    case znode::Error::new_config_no_quorum:
+      return "No quorum of the new configuration is running: start its servers first";
+    case znode::Error::unimplemented: return "This server does not support the request";
     default: return fmt::format("The server answers with error {}: {}", static_cast<int>(error), path);
   }
 }
@@ -51,19 +64,27 @@ std::string what_failed(znode::Error error, const std::string& path) {
 class Znode {
  public:
   explicit Znode(Command& command) : command_(command), session_(command.patience()) {
-    if (auto opened = session_.open(command.zookeeper_endpoints()); !opened)
-      throw Failure{kBadConnection, opened.error()};
-    const auto who = command.user_and_password();
-    if (who.empty()) return;
-    const auto proven = session_.call(OpCode::auth, jute::encode(znode::AuthPacket{0, "digest", who}));
-    if (!proven) throw Failure{kBadConnection, proven.error()};
+    if (const auto opened = open(); !opened) throw Failure{kBadConnection, opened.error()};
   }
   ~Znode() { session_.close(); }
   Znode(const Znode&) = delete;
   Znode& operator=(const Znode&) = delete;
 
+  // Opens the session, or resumes it at any server.
+  std::expected<void, std::string> open() {
+    auto opened = session_.open(command_.zookeeper_endpoints());
+    const auto who = command_.user_and_password();
+    if (!opened || who.empty()) return opened;
+    const auto proven = session_.call(OpCode::auth, jute::encode(znode::AuthPacket{0, "digest", who}));
+    if (!proven) return std::unexpected(proven.error());
+    return {};
+  }
+
   template <class Response, class Request>
   Response ask(OpCode type, const Request& request, const std::string& path) {
+    if (!path.starts_with('/')) throw Failure{kBadArguments, "Path must start with / character: " + path};
+    if (path.size() > 1 && path.ends_with('/'))
+      throw Failure{kBadArguments, "Path must not end with / character: " + path};
     auto answer = session_.call(type, jute::encode(request));
     if (!answer) throw Failure{kBadConnection, answer.error()};
     if (answer->error != znode::Error::ok) throw Failure{kError, what_failed(answer->error, path)};
@@ -147,19 +168,27 @@ int znode_set(Command& command, const ZnodeOptions& options) {
   return kOk;
 }
 
-void list_below(Znode& server, const std::string& path) {
-  print(path + "\n");
-  const auto listed =
-      server.ask<znode::GetChildrenResponse>(OpCode::get_children, znode::PathAndWatchRequest{path}, path);
-  std::vector<std::string> children(listed.children.begin(), listed.children.end());
-  std::ranges::sort(children);
-  for (const auto& child : children) list_below(server, (path == "/" ? "" : path) + "/" + child);
+// The path and all below it, each parent in front of its children.
+std::vector<std::string> subtree(Znode& server, const std::string& top) {
+  std::vector<std::string> all;
+  for (std::vector<std::string> rest = {top}; !rest.empty();) {
+    const std::string& path = all.emplace_back(std::move(rest.back()));
+    rest.pop_back();
+    auto listed =
+        server.ask<znode::GetChildrenResponse>(OpCode::get_children, znode::PathAndWatchRequest{path}, path);
+    std::ranges::sort(listed.children, std::greater());
+    for (const auto child : listed.children)
+      rest.push_back(fmt::format("{}/{}", path == "/" ? "" : path, child));
+  }
+  return all;
 }
 
 int znode_ls(Command& command, const ZnodeOptions& options) {
   Znode server(command);
   if (options.recursive) {
-    list_below(server, options.path);
+    const auto all = subtree(server, options.path);
+    server.json() ? print_json({{"paths", boost::json::array(all.begin(), all.end())}})
+                  : print(fmt::format("{}\n", fmt::join(all, "\n")));
     return kOk;
   }
   auto listed = server.ask<znode::GetChildren2Response>(
@@ -197,17 +226,81 @@ std::vector<znode::Acl> parse_acl(const std::string& text) {
   return all;
 }
 
-// Until Ctrl-C: an ephemeral node lives as long as its session.
-template <class Use>
-void until_interrupted(Znode& server, Use&& use) {
+int znode_get_acl(Command& command, const ZnodeOptions& options) {
+  Znode server(command);
+  const auto [list, stat] =
+      server.ask<znode::GetAclResponse>(OpCode::get_acl, znode::PathRequest{options.path}, options.path);
+  boost::json::array entries;
+  std::string lines;
+  for (const znode::Acl& acl : list) {
+    std::string rights = "cdrwa";
+    std::erase_if(rights,
+                  [&](char c) { return (acl.permissions & (1 << std::string_view("rwcda").find(c))) == 0; });
+    entries.push_back({{"scheme", acl.identity.scheme}, {"id", acl.identity.id}, {"perms", rights}});
+    lines += fmt::format("'{},'{}\n: {}\n", acl.identity.scheme, acl.identity.id, rights);
+  }
+  server.json() ? print_json({{"acl", entries}}) : print(lines + (options.with_stat ? stat_lines(stat) : ""));
+  return kOk;
+}
+
+int znode_set_acl(Command& command, const ZnodeOptions& options) {
+  const znode::SetAclRequest request{options.path, parse_acl(options.acl), options.version};
+  (void)Znode(command).ask<znode::StatResponse>(OpCode::set_acl, request, options.path);
+  return kOk;
+}
+
+int znode_reconfig(Command& command, const ZnodeOptions& options) {
+  const auto joining = fmt::to_string(fmt::join(options.joining, ","));
+  const auto leaving = fmt::to_string(fmt::join(options.leaving, ","));
+  const auto members = fmt::to_string(fmt::join(options.members, ","));
+  if (members.empty() == (joining.empty() && leaving.empty()))
+    throw Failure{kBadArguments, "give --add, --remove or both; or give --members"};
+  const auto or_null = [](std::string_view list) { return list.empty() ? std::string_view() : list; };
+  znode::ReconfigRequest request{or_null(joining), or_null(leaving), or_null(members)};
+  const std::string_view version = options.config_version;
+  const auto parsed = std::from_chars(version.begin(), version.end(), request.cur_config_id, 16);
+  if (parsed.ec != std::errc() || parsed.ptr != version.end())
+    throw Failure{kBadArguments, "--version takes the hexadecimal number that `quorate znode config` shows"};
+  Znode server(command);
+  const auto list = server.ask<znode::GetDataResponse>(OpCode::reconfig, request, options.path).data;
+  server.json() ? print_json({{"data", list}})
+                : print(fmt::format("Committed new configuration:\n{}\n", list));
+  return kOk;
+}
+
+int znode_protocol(Command& command, const ZnodeOptions& options) {
+  Znode server(command);
+  const auto told = server.ask<znode::ProtocolResponse>(
+      znode::protocol_op, znode::ProtocolRequest{options.protocol}, options.path);
+  if (!told.refusal.empty()) throw Failure{kError, std::string(told.refusal)};
+  server.json() ? print_json({{"protocol", told.protocol}}) : print(fmt::format("{}\n", told.protocol));
+  return kOk;
+}
+
+// Tries the servers for as long as the session may live. False if it was interrupted.
+bool resume_session(Znode& server, const bool& interrupted) {
+  const auto deadline = client::Clock::now() + server.session().timeout();
+  while (!interrupted) {
+    const auto opened = server.open();
+    if (opened) return true;
+    if (server.session().expired() || client::Clock::now() > deadline)
+      throw Failure{kBadConnection, opened.error()};
+    server.session().loop().run_until([&] { return interrupted; },
+                                      client::Clock::now() + std::chrono::milliseconds(200));
+  }
+  return false;
+}
+
+// Keeps the session until Ctrl-C, and moves it to another server when its own fails.
+template <class Resumed, class Use>
+void until_interrupted(Znode& server, const Resumed& resumed, const Use& use) {
   bool interrupted = false;
   const auto signals = server.session().loop().on_signal({SIGINT, SIGTERM}, [&](int) { interrupted = true; });
   client::ZookeeperSession::Event event;
   for (;;) {
     const auto happened = server.session().next_event(event, [&] { return interrupted; });
-    if (!happened) throw Failure{kBadConnection, happened.error()};
-    if (!*happened) return;
-    use(event);
+    if (happened ? !*happened : !resume_session(server, interrupted)) return;
+    happened ? use(event) : resumed();
   }
 }
 
@@ -239,7 +332,7 @@ int znode_create(Command& command, const ZnodeOptions& options) {
   if (!options.ephemeral) return kOk;
   flush();
   std::fputs("It lives as long as this command: Ctrl-C ends both.\n", stderr);
-  until_interrupted(server, [](const auto&) {});
+  until_interrupted(server, [] {}, [](const auto&) {});
   return kOk;
 }
 
@@ -253,13 +346,8 @@ int znode_delete(Command& command, const ZnodeOptions& options) {
     remove(options.path, options.version);
     return kOk;
   }
-  std::vector<std::string> all = {options.path};
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    const std::string path = all[i];
-    const auto listed =
-        server.ask<znode::GetChildrenResponse>(OpCode::get_children, znode::PathAndWatchRequest{path}, path);
-    for (const auto child : listed.children) all.push_back(path + "/" + std::string(child));
-  }
+  if (options.path == "/") throw Failure{kBadArguments, "The root can not be deleted: name its children"};
+  const auto all = subtree(server, options.path);
   for (auto path = all.rbegin(); path != all.rend(); ++path) remove(*path, -1);
   return kOk;
 }
@@ -278,9 +366,16 @@ int znode_watch(Command& command, const ZnodeOptions& options) {
   Znode server(command);
   const auto mode =
       options.recursive ? znode::AddWatchMode::persistent_recursive : znode::AddWatchMode::persistent;
-  (void)server.ask<znode::ErrorResponse>(OpCode::add_watch, znode::AddWatchRequest{options.path, mode},
-                                         options.path);
-  until_interrupted(server, [&](const client::ZookeeperSession::Event& event) {
+  const auto add_watch = [&] {
+    (void)server.ask<znode::ErrorResponse>(OpCode::add_watch, znode::AddWatchRequest{options.path, mode},
+                                           options.path);
+  };
+  const auto resumed = [&] {
+    add_watch();
+    std::fputs("The connection was lost and is back. Changes in between are not shown.\n", stderr);
+  };
+  add_watch();
+  until_interrupted(server, resumed, [&](const client::ZookeeperSession::Event& event) {
     if (server.json()) {
       print_json({{"type", event_name(event.type)}, {"path", event.path}});
     } else {
@@ -289,6 +384,19 @@ int znode_watch(Command& command, const ZnodeOptions& options) {
     flush();
   });
   return kOk;
+}
+
+void add_ensemble_verbs(Command& command, ZnodeOptions& options) {
+  command.sub("config", "Show the servers of the ensemble.", [&] { return znode_get(command, options); });
+  auto& reconfig = command.sub("reconfig", "Change them.", [&] { return znode_reconfig(command, options); });
+  reconfig.add_option("--add", options.joining, "servers that join or change: 'server.4=zk4:2888:3888;2181'");
+  reconfig.add_option("--remove", options.leaving, "numbers of servers that leave");
+  reconfig.add_option("--members", options.members, "all servers from now on");
+  reconfig.add_option("-v,--version", options.config_version, "only if the configuration has this version");
+  command
+      .sub("protocol", "Show the consensus protocol, or change it.",
+           [&] { return znode_protocol(command, options); })
+      .add_option("name", options.protocol, "the protocol from now on");
 }
 
 }  // namespace
@@ -320,7 +428,16 @@ is zkCli's `addauth digest`.)");
   auto& delete_app = sub("delete", "Delete a node.", &znode_delete);
   sub("stat", "Show a node's stat.", &znode_stat);
   auto& watch_app = sub("watch", "Show what happens to a node, until interrupted.", &znode_watch);
-  for (auto* app : {&get_app, &set_app, &ls_app})
+  sub("deleteall", "Delete a node and everything below it.", [](Command& asked, const ZnodeOptions& given) {
+    ZnodeOptions all = given;
+    all.recursive = true;
+    return znode_delete(asked, all);
+  });
+  auto& get_acl_app = sub("getAcl", "Show a node's access list.", &znode_get_acl);
+  auto& set_acl_app = sub("setAcl", "Replace it.", &znode_set_acl);
+  set_acl_app.add_option("acl", options.acl, "scheme:id:perms, several separated by commas")->required();
+  add_ensemble_verbs(command, options);
+  for (auto* app : {&get_app, &set_app, &ls_app, &get_acl_app})
     app->add_flag("-s,--stat", options.with_stat, "show its stat, too");
   set_app.add_option("data", options.data, "")->required();
   create_app.add_option("data", options.data, "");
@@ -330,7 +447,7 @@ is zkCli's `addauth digest`.)");
   create_app.add_flag("-e,--ephemeral", options.ephemeral, "it goes with this command's session");
   create_app.add_flag("-c,--container", options.container, "it goes when its last child has gone");
   create_app.add_option("-t,--ttl", options.ttl, "milliseconds after which it goes, unless changed");
-  for (auto* app : {&set_app, &delete_app})
+  for (auto* app : {&set_app, &delete_app, &set_acl_app})
     app->add_option("-v,--version", options.version, "only if it is this one");
   ls_app.add_flag("-R,--recursive", options.recursive, "and everything below");
   delete_app.add_flag("-R,--recursive", options.recursive, "and everything below: zkCli's deleteall");

@@ -47,7 +47,7 @@ std::expected<void, std::string> ZookeeperSession::open(const std::vector<Endpoi
   for (const auto& endpoint : endpoints) {
     auto opened = dial(endpoint);
     if (opened) opened = greet();
-    if (opened) return opened;
+    if (opened || expired_) return opened;
     reasons += (reasons.empty() ? "" : "; ") + endpoint.text + ": " + opened.error();
   }
   return std::unexpected(reasons);
@@ -68,20 +68,25 @@ std::expected<void, std::string> ZookeeperSession::dial(const Endpoint& endpoint
 }
 
 std::expected<void, std::string> ZookeeperSession::greet() {
-  const std::string no_password(16, '\0');
   const znode::ConnectRequest request{.timeout = static_cast<std::int32_t>(session_timeout.count()),
-                                      .password = no_password};
+                                      .session = session_,
+                                      .password = password_};
   if (auto sent = send(jute::encode(request) + '\0'); !sent) return sent;
   const auto frame = receive([] { return false; }, Clock::now() + limit_);
   if (!frame) return std::unexpected(frame.error());
   const auto response = jute::decode<znode::ConnectResponse>(*frame);
+  expired_ = response && session_ != 0 && response->session != session_;
+  if (expired_) return std::unexpected("the session has expired");
   if (!response || response->session == 0) return std::unexpected("the server gives no session");
+  session_ = response->session;
+  password_ = response->password;
   timeout_ = std::chrono::milliseconds(response->timeout);
   return {};
 }
 
 std::expected<void, std::string> ZookeeperSession::send(std::string_view body) {
   const std::string frame = framed(body);
+  last_sent_ = Clock::now();
   bool done = false;
   std::string failure;
   stream_->write({boost::asio::buffer(frame)}, [&](const auto& error, std::size_t) {
@@ -148,16 +153,18 @@ std::expected<ZookeeperSession::Answer, std::string> ZookeeperSession::call(znod
 
 std::expected<bool, std::string> ZookeeperSession::next_event(Event& event,
                                                               const std::function<bool()>& stop) {
+  bool silent = false;
   while (events_.empty()) {
     if (stop()) return false;
-    const auto frame = receive(stop, Clock::now() + timeout_ / 3);
+    const auto frame = receive(stop, last_sent_ + timeout_ / 3);
     if (stop()) return false;
     if (!frame && !lost_.empty()) return std::unexpected(lost_);
-    if (!frame) {  // nothing happened: the server hears that this session lives
+    if (std::exchange(silent, !frame) && !frame) return std::unexpected("the server does not answer");
+    if (Clock::now() >= last_sent_ + timeout_ / 3) {  // events that come in do not keep the session alive
       if (auto sent = send(jute::encode(znode::RequestHeader{znode::xid::ping, znode::OpCode::ping})); !sent)
         return std::unexpected(sent.error());
-      continue;
     }
+    if (!frame) continue;
     jute::Reader in(*frame);
     znode::ReplyHeader header;
     jute::read(in, header);

@@ -40,13 +40,16 @@ class ZookeeperSession {
   ZookeeperSession(const ZookeeperSession&) = delete;
   ZookeeperSession& operator=(const ZookeeperSession&) = delete;
 
-  // A new session, at the first of them that gives one. The error says what became of each.
+  // A session at the first of them that gives one; a later call resumes it. The error says what became of
+  // each.
   [[nodiscard]] std::expected<void, std::string> open(const std::vector<Endpoint>& endpoints);
   [[nodiscard]] std::expected<Answer, std::string> call(znode::OpCode type, std::string_view record);
   // Whether there was one before `stop`, which is asked often; the session is kept alive meanwhile.
   [[nodiscard]] std::expected<bool, std::string> next_event(Event& event, const std::function<bool()>& stop);
   void close();  // ephemeral nodes go at once
 
+  [[nodiscard]] bool expired() const { return expired_; }
+  [[nodiscard]] std::chrono::milliseconds timeout() const { return timeout_; }
   [[nodiscard]] Loop& loop() { return loop_; }
 
  private:
@@ -65,6 +68,10 @@ class ZookeeperSession {
   std::string input_;
   std::string lost_;  // why the connection ended
   bool reading_ = false;
+  std::int64_t session_ = 0;
+  std::string password_ = std::string(16, '\0');
+  bool expired_ = false;
+  Time last_sent_;
   std::int32_t xid_ = 0;
   std::deque<Event> events_;
   std::chrono::milliseconds timeout_{};  // of the session

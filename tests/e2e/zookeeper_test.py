@@ -6,7 +6,6 @@ import logging
 import os
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -15,6 +14,7 @@ import urllib.request
 
 from certificates import Folder
 from cluster import QUORATE, Cluster, Gateway, free_port, run, serving, stop, wait_for
+from ensemble import word, znode
 
 sys.path.append('/usr/lib/python3/dist-packages')  # Debian's, for whichever Python runs this
 try:
@@ -28,22 +28,6 @@ C_CLIENT = '/usr/lib/zookeeper/bin/cli_mt'
 
 TEMPORARY = tempfile.mkdtemp(prefix='quorate-zk-')
 logging.getLogger('kazoo').setLevel(logging.CRITICAL)
-
-
-def word(port, four):
-    """What a server answers to a four-letter word."""
-    with socket.create_connection(('127.0.0.1', port), timeout=5) as connection:
-        connection.sendall(four.encode())
-        answer = b''
-        while part := connection.recv(65536):
-            answer += part
-    return answer.decode()
-
-
-def znode(endpoints, *words):
-    done = subprocess.run([QUORATE, 'znode', *words, '--endpoints', endpoints], text=True, timeout=60,
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    return done.returncode, done.stdout
 
 
 class Servers:
@@ -105,7 +89,7 @@ def connect(hosts, timeout=10):
 
 
 def a_local_cluster_serves_zookeepers_clients():
-    cluster = Cluster(os.path.join(TEMPORARY, 'dev'), '--model', 'zookeeper')
+    cluster = Cluster(os.path.join(TEMPORARY, 'dev'), '--model', 'zookeeper', '--protocol', 'zab')
     try:
         with open(os.path.join(cluster.directory, 'cluster.json'), encoding='utf-8') as file:
             assert json.load(file)['model'] == 'zookeeper'
