@@ -18,7 +18,7 @@ namespace {
 using Survival = CrashPoint::Survival;
 
 constexpr std::uint32_t script_operations = 200;
-constexpr std::uint32_t nodes = 3;
+constexpr std::uint32_t cluster_size = 3;
 constexpr std::size_t most_failures_told = 5;
 constexpr std::array<std::string_view, 5> names{"any", "all", "none", "torn", "reordered"};
 
@@ -28,7 +28,7 @@ class Enumeration {
 
   CrashPointReport run(std::uint64_t stride, unsigned jobs) {
     const std::uint32_t leader = run_at({}).leader;
-    for (const std::uint32_t node : {leader, (leader + 1) % nodes}) {
+    for (const std::uint32_t node : {leader, (leader + 1) % cluster_size}) {
       for (const Survival survival : {Survival::all, Survival::none, Survival::torn, Survival::reordered})
         crash_everywhere({0, 0, survival, node}, stride, jobs);
     }
@@ -94,7 +94,7 @@ CrashPointReport enumerate_crash_points(Options options, std::uint64_t seed, std
                                         unsigned jobs) {
   options.faults = FaultSet::none();
   options.operations = script_operations;
-  options.nodes = nodes;
+  options.nodes = cluster_size;
   return Enumeration(std::move(options), seed).run(stride, jobs);
 }
 
@@ -114,7 +114,8 @@ std::optional<CrashPoint> parse_crash_point(std::string_view text) {
   const std::size_t comma = std::min(text.find(','), text.size());
   const auto* at = std::ranges::find(names, text.substr(0, comma));
   const std::string_view node = text.substr(std::min(comma + 1, text.size()));
-  if (at == names.end() || node.size() != 1 || node[0] < '0' || node[0] >= static_cast<char>('0' + nodes))
+  if (at == names.end() || node.size() != 1 || node[0] < '0' ||
+      node[0] >= static_cast<char>('0' + cluster_size))
     return std::nullopt;
   point.node = static_cast<std::uint32_t>(node[0] - '0');
   point.survival = static_cast<Survival>(at - names.begin());

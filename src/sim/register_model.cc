@@ -10,8 +10,6 @@ namespace quorate::sim {
 
 namespace {
 
-constexpr storage::Table registers{1};
-
 // Adding up the hashes of all pairs makes a digest of the set that follows single changes.
 std::uint64_t pair_hash(std::string_view key, std::string_view value) {
   return XXH3_64bits_withSeed(value.data(), value.size(), XXH3_64bits(key.data(), key.size()));
@@ -19,10 +17,12 @@ std::uint64_t pair_hash(std::string_view key, std::string_view value) {
 
 class RegisterModel final : public models::Model {
  public:
+  explicit RegisterModel(storage::Table table) : table_(table) {}
+
   void open(storage::Engine& state) override {
     state_ = &state;
     sum_ = 0;
-    auto cursor = state.cursor(registers);
+    auto cursor = state.cursor(table_);
     for (cursor->seek(""); cursor->valid(); cursor->next()) sum_ += pair_hash(cursor->key(), cursor->value());
   }
 
@@ -31,7 +31,7 @@ class RegisterModel final : public models::Model {
     if (!command) return codec::encode(RegisterResult{.malformed = true, .value = {}});
     const std::string_view key = command->key.view();
     std::string current;
-    const bool there = txn.get(registers, key, current);
+    const bool there = txn.get(table_, key, current);
     RegisterResult result{.succeeded = true, .value = {}};
     switch (command->kind) {
       case check::OpKind::put: replace(txn, key, there, current, command->argument.str()); break;
@@ -44,7 +44,7 @@ class RegisterModel final : public models::Model {
         result.succeeded = there;
         if (there) {
           sum_ -= pair_hash(key, current);
-          txn.erase(registers, key);
+          txn.erase(table_, key);
         }
         break;
       case check::OpKind::get: result.malformed = true; break;
@@ -58,7 +58,7 @@ class RegisterModel final : public models::Model {
   Bytes query(const Bytes& request) override {
     RegisterResult result{.succeeded = true, .value = {}};
     std::string value;
-    if (state_->get(registers, request.view(), value)) result.value = Bytes::adopt(std::move(value));
+    if (state_->get(table_, request.view(), value)) result.value = Bytes::adopt(std::move(value));
     return codec::encode(result);
   }
 
@@ -69,15 +69,18 @@ class RegisterModel final : public models::Model {
                std::string value) {
     if (there) sum_ -= pair_hash(key, old);
     sum_ += pair_hash(key, value);
-    txn.put(registers, key, std::move(value));
+    txn.put(table_, key, std::move(value));
   }
 
+  storage::Table table_;
   storage::Engine* state_ = nullptr;
   std::uint64_t sum_ = 0;
 };
 
 }  // namespace
 
-std::unique_ptr<models::Model> make_register_model() { return std::make_unique<RegisterModel>(); }
+std::unique_ptr<models::Model> make_register_model(storage::Table table) {
+  return std::make_unique<RegisterModel>(table);
+}
 
 }  // namespace quorate::sim

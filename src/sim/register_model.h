@@ -31,6 +31,9 @@ struct RegisterResult {
 BOOST_DESCRIBE_STRUCT(RegisterResult, (), (malformed, succeeded, value))
 
 // query() takes the key and gives a RegisterResult.
-std::unique_ptr<models::Model> make_register_model();
+std::unique_ptr<models::Model> make_register_model(storage::Table table = storage::Table{1});
+
+class WorkloadModel;
+std::unique_ptr<WorkloadModel> make_register_workload();
 
 }  // namespace quorate::sim
