@@ -31,7 +31,11 @@ endif()
 include(cmake/quorate.cmake)
 include(cmake/dependencies.cmake)
 
-add_subdirectory(src)
+if(PROJECT_IS_TOP_LEVEL)
+  add_subdirectory(src)
+else()
+  add_subdirectory(src EXCLUDE_FROM_ALL)  # another project builds only what it links
+endif()
 include(cmake/install.cmake)
 if(PROJECT_IS_TOP_LEVEL)
   include(cmake/package.cmake)

@@ -1,15 +1,20 @@
 #!/usr/bin/env python3
 """libquorate for other projects: installed, found by CMake, built against, and the example run on three nodes."""
+import functools
 import os
+import re
 import shutil
 import subprocess
 import sys
 import tempfile
+from pathlib import Path
 
 from cluster import ROOT, run
 
 BUILD = os.environ.get('QUORATE_BUILD', os.path.join(ROOT, 'build', 'release'))
 TEMPORARY = tempfile.mkdtemp(prefix='package-')
+PREFIX = os.path.join(TEMPORARY, 'prefix')
+RELEASED_DOUBLES = {'runtime/node_testing.h', 'storage/wal_testing.h', 'tls/testing/authority.h'}
 
 
 def command(*words):
@@ -23,43 +28,58 @@ def compiler():
         return next(line.split('=', 1)[1].strip() for line in cache if line.startswith('CMAKE_CXX_COMPILER:'))
 
 
-def the_example_builds_against_the_installed_package_and_counts():
-    prefix = os.path.join(TEMPORARY, 'prefix')
-    command('cmake', '--install', BUILD, '--component', 'library', '--prefix', prefix)
-    counts(built(os.path.join(ROOT, 'examples', 'counter'), prefix))
+def the_example_builds_against_the_installed_package_and_counts() -> None:
+    command('cmake', '--install', BUILD, '--component', 'library', '--prefix', PREFIX)
+    counts(built('examples/counter'), 'new')
 
 
-def so_does_the_example_of_the_first_release():
-    place = os.path.join(TEMPORARY, 'first')
-    shutil.copytree(os.path.join(ROOT, 'examples', 'counter'), place)
-    path = os.path.join(place, 'counter.cc')
-    with open(path, encoding='utf-8') as file:
-        source = file.read()
-    today, then = 'keyspace.runs = protocol;', 'keyspace.protocol = protocol.make;'
-    assert today in source
-    with open(path, 'w', encoding='utf-8') as file:
-        file.write(source.replace(today, then))
-    counts(built(place, os.path.join(TEMPORARY, 'prefix')))
+def the_example_passes_in_the_simulator() -> None:
+    said = subprocess.check_output([built('examples/counter') + '/counter', 'simulate'], text=True, cwd=TEMPORARY,
+                                   timeout=600)
+    assert said.startswith('20 runs passed'), said
 
 
-def built(project, prefix):
+def the_example_of_the_first_release_counts_and_the_new_one_takes_over_its_data() -> None:
+    counts(built('tests/fixtures/first-counter'), 'old')
+    counts(built('examples/counter'), 'old', start=42)
+
+
+def the_package_needs_no_library_of_the_server() -> None:
+    cache = Path(built('examples/counter'), 'CMakeCache.txt').read_text(encoding='utf-8').lower()
+    found = re.findall('protobuf|cli11|yaml-cpp|tomlplusplus|nghttp2|jemalloc|gtest', cache)
+    assert not found, set(found)
+
+
+def the_installed_headers_are_complete_and_hold_no_new_test_double() -> None:
+    root = Path(PREFIX, 'include', 'quorate')
+    headers = {str(path.relative_to(root)): path.read_text(encoding='utf-8') for path in root.rglob('*.h')}
+    assert {name for name in headers if '/' not in name} == {'node.h', 'simulate.h', 'state_machine.h'}
+    doubles = {name for name in headers if re.search(r'(\b|_)(test|liar|explored)', name)}
+    assert doubles == RELEASED_DOUBLES, doubles
+    for name in headers.keys() - doubles:
+        missing = set(re.findall(r'#include "(?:quorate/)?(.+)"', headers[name])) - headers.keys()
+        assert not missing, f'{name} includes {missing}'
+
+
+@functools.cache
+def built(project: str) -> str:
     build = tempfile.mkdtemp(dir=TEMPORARY)
-    command('cmake', '-S', project, '-B', build, '-G', 'Ninja', '-DCMAKE_BUILD_TYPE=Release',
-            f'-DCMAKE_CXX_COMPILER={compiler()}', f'-DCMAKE_PREFIX_PATH={prefix}')
+    command('cmake', '-S', os.path.join(ROOT, project), '-B', build, '-G', 'Ninja',
+            f'-DCMAKE_CXX_COMPILER={compiler()}', f'-DCMAKE_PREFIX_PATH={PREFIX}')
     command('cmake', '--build', build)
     return build
 
 
-def counts(build):
-    nodes = [subprocess.Popen([os.path.join(build, 'counter'), str(i), os.path.join(build, f'n{i}')], text=True,
+def counts(build, data, start=0):
+    nodes = [subprocess.Popen([os.path.join(build, 'counter'), str(i), f'{TEMPORARY}/{data}{i}'], text=True,
                               stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
              for i in (1, 2, 3)]
     try:
-        for node, says, hears in ((0, '40', '40'), (1, 'get', '40'), (2, '2', '42'), (0, 'get', '42')):
+        for node, says, hears in ((0, '40', 40), (1, 'get', 40), (2, '2', 42), (0, 'get', 42)):
             nodes[node].stdin.write(says + '\n')
             nodes[node].stdin.flush()
             answer = next(line for line in nodes[node].stdout if not line.startswith('[')).strip()  # [: of the log
-            assert answer == hears, f'{says} at node {node + 1}: {answer}'
+            assert answer == str(start + hears), f'{says} at node {node + 1}: {answer}'
     finally:
         for node in nodes:
             node.stdin.close()
@@ -74,20 +94,27 @@ def the_tree_can_be_a_part_of_another_project():
     with open(os.path.join(place, 'CMakeLists.txt'), 'w', encoding='utf-8') as file:
         file.write(f"""cmake_minimum_required(VERSION 3.25)
 project(other LANGUAGES C CXX)
-add_subdirectory({ROOT} quorate EXCLUDE_FROM_ALL)
+include(FetchContent)
+FetchContent_Declare(quorate SOURCE_DIR {ROOT})
+FetchContent_MakeAvailable(quorate)
 add_executable(other {ROOT}/examples/counter/counter.cc)
-target_link_libraries(other PRIVATE quorate::quorate)
+target_link_libraries(other PRIVATE quorate::quorate quorate::simulator)
 """)
     command('cmake', '-S', place, '-B', place + '/build', '-G', 'Ninja')
-    steps = subprocess.check_output(['ninja', '-C', place + '/build', '-t', 'commands', 'other'], text=True)
+    steps = subprocess.check_output(['ninja', '-C', place + '/build', '-t', 'commands', 'all'], text=True)
     assert 'libquorate_runtime.a' in steps.splitlines()[-1], steps[-1000:]
     assert 'gtest' not in steps and '_test' not in steps, 'tests are built for it'
+    assert 'quorate_server' not in steps and '.pb.cc' not in steps, 'the server is built for it'
 
 
 def main():
     try:
         return run([the_example_builds_against_the_installed_package_and_counts,
-                    so_does_the_example_of_the_first_release, the_tree_can_be_a_part_of_another_project])
+                    the_example_passes_in_the_simulator,
+                    the_example_of_the_first_release_counts_and_the_new_one_takes_over_its_data,
+                    the_package_needs_no_library_of_the_server,
+                    the_installed_headers_are_complete_and_hold_no_new_test_double,
+                    the_tree_can_be_a_part_of_another_project])
     finally:
         shutil.rmtree(TEMPORARY, ignore_errors=True)
 

@@ -1,0 +1,207 @@
+#include "quorate/node.h"
+
+#include <thread>
+
+#include <gmock/gmock.h>
+#include <netinet/in.h>
+#include <unistd.h>
+
+#include "runtime/test_directory.h"
+#include "tls/testing/authority.h"
+
+namespace quorate {
+namespace {
+
+using testing::HasSubstr;
+
+// Appends each command to one value. `after` runs within the command.
+class Journal final : public StateMachine {
+ public:
+  explicit Journal(std::function<void()> after) : after_(std::move(after)) {}
+  std::string execute(std::string_view command, Store& store) override {
+    std::string all = answer("", store).append(command);
+    store.put("all", all);
+    if (after_) after_();
+    return all;
+  }
+  std::string answer(std::string_view query, const Store& store) const override {
+    if (!query.empty()) throw std::runtime_error("no such query");
+    return store.get("all").value_or("");
+  }
+
+ private:
+  std::function<void()> after_;
+};
+
+// Bound without listening: the kernel gives the port to no other test, and a node can still listen on it.
+class ReservedPort {
+ public:
+  ReservedPort() {
+    const int on = 1;
+    ::setsockopt(socket_, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    socklen_t size = sizeof address_;
+    EXPECT_EQ(::bind(socket_, reinterpret_cast<sockaddr*>(&address_), size), 0);
+    ::getsockname(socket_, reinterpret_cast<sockaddr*>(&address_), &size);
+  }
+  ~ReservedPort() { ::close(socket_); }
+  [[nodiscard]] std::string address() const {
+    return "127.0.0.1:" + std::to_string(ntohs(address_.sin_port));
+  }
+
+ private:
+  int socket_ = ::socket(AF_INET, SOCK_STREAM, 0);
+  sockaddr_in address_{AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
+};
+
+std::string text(const Result<std::string>& result) {
+  return result ? *result : "error: " + result.error().message;
+}
+
+template <class T>
+std::string failure(const Result<T>& result, Error::Code code = Error::Code::invalid) {
+  if (result) return "no error";
+  EXPECT_EQ(result.error().code, code) << result.error().message;
+  return result.error().message;
+}
+
+bool eventually(const std::function<bool()>& condition) {
+  for (const auto end = std::chrono::steady_clock::now() + 60s; std::chrono::steady_clock::now() < end;) {
+    if (condition()) return true;
+    std::this_thread::sleep_for(20ms);
+  }
+  return false;
+}
+
+class PublicNode : public testing::Test {
+ protected:
+  NodeOptions options(std::uint64_t id, std::uint64_t of) {
+    NodeOptions result{
+        .id = id, .directory = directory_.path() + "/data/" + std::to_string(id), .request_timeout = 60s};
+    for (std::uint64_t each = 1; each <= of; ++each) result.members[each] = ports_[each].address();
+    return result;
+  }
+  static Result<Node> open(const NodeOptions& options, std::function<void()> after = {}) {
+    return Node::open(options, [after] { return std::make_unique<Journal>(after); });
+  }
+
+  runtime::TestDirectory directory_;
+  std::map<std::uint64_t, ReservedPort> ports_;
+};
+
+TEST_F(PublicNode, EveryMemberTakesCommandsInTheOrderOfTheCalls) {
+  std::vector<Node> nodes;
+  for (std::uint64_t id = 1; id <= 3; ++id) nodes.push_back(open(options(id, 3)).value());
+  std::string all;
+  for (Node& node : nodes) {
+    for (char c = 'a'; c <= 'z'; all += c++) node.propose_async({c});
+    EXPECT_EQ(text(node.propose(".")), all += '.');
+  }
+  for (const auto consistency : {Consistency::lease, Consistency::linearizable, Consistency::local})
+    EXPECT_EQ(text(nodes[0].read("", consistency)), all);
+  nodes[2].stop();
+  EXPECT_EQ(text(nodes[0].propose(std::string(Node::max_command_bytes, '!'))).size(),
+            all.size() + Node::max_command_bytes);
+  EXPECT_THAT(failure(nodes[0].propose(std::string(Node::max_command_bytes + 1, '!'))), HasSubstr("limit"));
+  EXPECT_EQ(text(open(options(3, 3)).value().read("")).size(), all.size() + Node::max_command_bytes);
+}
+
+TEST_F(PublicNode, EveryProtocolCarriesIt) {
+  for (const char* protocol : {"multi_paxos", "zab", "paxos", "pbft", "hotstuff"}) {
+    std::vector<Node> nodes;
+    for (std::uint64_t id = 1; id <= 4; ++id) {
+      NodeOptions chosen = options(id, 4);
+      chosen.protocol = protocol;
+      chosen.directory += protocol;
+      nodes.push_back(open(chosen).value());
+    }
+    EXPECT_EQ(text(nodes[1].propose("a")), "a") << protocol;
+    EXPECT_EQ(text(nodes[3].read("")), "a") << protocol;
+    EXPECT_EQ(nodes[0].status().value().protocol, protocol);
+  }
+}
+
+TEST_F(PublicNode, ANewMemberTakesOverThroughTls) {
+  tls::testing::Authority authority("library");
+  const auto files = authority.issue("node");
+  const auto secured = [&](std::uint64_t id) {
+    NodeOptions result = options(id, id);
+    result.join = id != 1;
+    result.certificate_file = files.certificate;
+    result.key_file = files.key;
+    result.ca_file = authority.ca();
+    return result;
+  };
+  Node first = open(secured(1)).value();
+  EXPECT_EQ(text(first.propose("a")), "a");
+  ASSERT_EQ(failure(first.add_member(2, ports_[2].address())), "no error");
+  EXPECT_THAT(failure(first.add_member(3, ports_[2].address())), HasSubstr("member already"));
+  EXPECT_THAT(failure(first.remove_member(1)), HasSubstr("last voter"));
+  EXPECT_THAT(failure(first.promote_member(9)), HasSubstr("not a member"));
+  EXPECT_NE(failure(first.move_leader(9)), "no error");
+  EXPECT_EQ(first.status().value().learners, (Addresses{{2, ports_[2].address()}}));
+  Node second = open(secured(2)).value();
+  ASSERT_TRUE(eventually([&] { return first.promote_member(2).has_value(); }));
+  ASSERT_TRUE(eventually([&] { return first.move_leader(2) && second.status().value().leader == 2; }));
+  ASSERT_TRUE(eventually([&] { return second.remove_member(1) || !first.status(); }));
+  EXPECT_TRUE(eventually([&] { return !first.status(); }));
+  EXPECT_EQ(text(second.propose("b")), "ab");
+  EXPECT_THAT(failure(second.add_member(1, ports_[1].address())), HasSubstr("new id"));
+}
+
+TEST_F(PublicNode, WithoutAMajorityOnlyLocalReadsSucceed) {
+  NodeOptions alone = options(1, 3);
+  alone.request_timeout = 100ms;
+  Node node = open(alone).value();
+  EXPECT_THAT(failure(node.propose("a"), Error::Code::unavailable), HasSubstr("no leader"));
+  EXPECT_FALSE(node.read(""));
+  EXPECT_EQ(text(node.read("", Consistency::local)), "");
+}
+
+TEST_F(PublicNode, StoppingFinishesEveryFuture) {
+  Node node = open(options(1, 3)).value();
+  std::vector<std::future<Result<std::string>>> futures;
+  futures.push_back(node.read_async(""));
+  std::thread stopper([&] { node.stop(); });
+  for (int i = 0; i < 2000; ++i) futures.push_back(node.propose_async("a"));
+  node.stop();
+  stopper.join();
+  for (auto& future : futures) EXPECT_THAT(failure(future.get(), Error::Code::stopped), HasSubstr("stop"));
+}
+
+TEST_F(PublicNode, AnExceptionStopsTheNodeAndLeavesNoHalfCommand) {
+  const auto bug = [] { throw std::runtime_error("a bug"); };
+  Node node = open(options(1, 1), bug).value();
+  EXPECT_THAT(failure(node.read("?")), HasSubstr("no such query"));
+  EXPECT_NE(failure(node.propose("a"), Error::Code::stopped), "no error");
+  node.stop();
+  EXPECT_THAT(failure(node.status(), Error::Code::stopped), HasSubstr("a bug"));
+  EXPECT_EQ(text(open(options(1, 1)).value().read("")), "a");
+}
+
+TEST_F(PublicNode, ACallFromTheStateMachineFailsInsteadOfBlocking) {
+  std::string told;
+  std::optional<Node> node;
+  node = open(options(1, 1), [&] { told = text(node->read("")); }).value();
+  EXPECT_EQ(text(node->propose("a")), "a");
+  EXPECT_THAT(told, HasSubstr("must not call"));
+}
+
+TEST_F(PublicNode, ABadOptionIsNamed) {
+  const auto with = [&](auto field, auto value) {
+    NodeOptions changed = options(1, 1);
+    changed.*field = value;
+    return failure(open(changed));
+  };
+  EXPECT_THAT(with(&NodeOptions::id, 4U), HasSubstr("id, 4"));
+  EXPECT_THAT(with(&NodeOptions::protocol, "rafft"), HasSubstr("multi_paxos"));
+  EXPECT_THAT(with(&NodeOptions::members, Addresses{{1, "127.0.0.1"}}), HasSubstr("member 1"));
+  EXPECT_THAT(with(&NodeOptions::keyspace, "a/b"), HasSubstr("keyspace"));
+  EXPECT_THAT(with(&NodeOptions::ca_file, "ca.pem"), HasSubstr("key_file"));
+  EXPECT_THAT(with(&NodeOptions::election_timeout, 0ms), HasSubstr("election_timeout"));
+  const Node running = open(options(1, 1)).value();
+  EXPECT_THAT(with(&NodeOptions::id, 1U), HasSubstr("data directory"));
+  EXPECT_THAT(with(&NodeOptions::directory, directory_.path() + "/other"), HasSubstr(ports_[1].address()));
+}
+
+}  // namespace
+}  // namespace quorate
