@@ -151,7 +151,10 @@ void PaxosCommit::on(Env& /*env*/, NodeId /*from*/, const Nack& m, Out& /*out*/)
 
 void PaxosCommit::decide(Env& env, const TransactionId& id, Open& open, bool commit, Out& out) {
   if (open.tag) out.emit(atomic_commit::Ended{*std::exchange(open.tag, std::nullopt), commit});
-  post_.send(open.nodes, Decision{id, commit}, out);
+  const bool acceptors_tell = commit && open.phase == Open::Phase::voting && votes_are("faster");
+  for (const NodeId node : open.nodes) {
+    if (!acceptors_tell || node == settings_.self) post_.send(node, Decision{id, commit}, out);
+  }
   // Its own commits are remembered until all have finished: `settled` rests on it.
   if (!commit || id.coordinator != settings_.self || id.life != numbers_.next().life || open.nodes.empty())
     return void(open_.erase(id));
@@ -176,7 +179,7 @@ Ticket PaxosCommit::store(const Instances& instances, Out& out) {
   return out.persist(std::move(writes));
 }
 
-void PaxosCommit::on(Env& /*env*/, NodeId from, const Vote& m, Out& out) {
+void PaxosCommit::forget_settled(const Vote& m) {
   parts_.settled({m.id.coordinator, m.id.life, m.settled});
   const TransactionId upto{m.id.coordinator, m.id.life, m.settled};
   const auto first = instances_.lower_bound({m.id.coordinator, m.id.life, 0});
@@ -184,6 +187,10 @@ void PaxosCommit::on(Env& /*env*/, NodeId from, const Vote& m, Out& out) {
   for (auto at = first; at != last && first != instances_.end(); ++at)
     lazy_.push_back(PutRecord{instances_key(at->first), {}});
   instances_.erase(first, last);
+}
+
+void PaxosCommit::on(Env& /*env*/, NodeId from, const Vote& m, Out& out) {
+  forget_settled(m);
   if (parts_.is_settled(m.id)) return;
   Instances& of = instances_.try_emplace(m.id, Instances{m.id, {}, {}}).first->second;
   const Value* known = find(of.values, from);
@@ -223,6 +230,7 @@ void PaxosCommit::on(Env& env, NodeId from, const Prepare& m, Out& out) {
 }
 
 void PaxosCommit::vote(const TransactionId& id, bool prepared, Ticket after, Out& out) {
+  if (prepared && send_for_bundle(id, after, out)) return;
   post_.send(acceptors_, Vote{id, prepared, parts_.settled_upto(id)}, out, after);
 }
 

@@ -81,6 +81,17 @@ struct Finished {  // committed for good: the coordinator may forget this node
   static constexpr const char* name = "Finished";
   TransactionId id;
 };
+struct VoteForBundle {  // the acceptor reports it when all `nodes` have voted
+  static constexpr const char* name = "VoteForBundle";
+  Vote vote;
+  std::vector<NodeId> nodes;
+};
+struct AllPrepared {  // phase 2b of ballot 0 for all instances, to a resource manager
+  static constexpr const char* name = "AllPrepared";
+  TransactionId id;
+};
+BOOST_DESCRIBE_STRUCT(VoteForBundle, (), (vote, nodes))
+BOOST_DESCRIBE_STRUCT(AllPrepared, (), (id))
 BOOST_DESCRIBE_STRUCT(Prepare, (), (id, nodes, work, settled))
 BOOST_DESCRIBE_STRUCT(Vote, (), (id, prepared, settled))
 BOOST_DESCRIBE_STRUCT(Accepted, (), (id, ballot, values))
@@ -90,7 +101,8 @@ BOOST_DESCRIBE_STRUCT(Phase2a, (), (id, ballot, values))
 BOOST_DESCRIBE_STRUCT(Nack, (), (id, promised))
 BOOST_DESCRIBE_STRUCT(Decision, (), (id, commit))
 BOOST_DESCRIBE_STRUCT(Finished, (), (id))
-using Message = std::variant<Prepare, Vote, Accepted, Phase1a, Phase1b, Phase2a, Nack, Decision, Finished>;
+using Message = std::variant<Prepare, Vote, Accepted, Phase1a, Phase1b, Phase2a, Nack, Decision, Finished,
+                             VoteForBundle, AllPrepared>;
 
 struct Instances {  // of one transaction, as an acceptor has them on its disk
   TransactionId id;
@@ -132,6 +144,7 @@ class PaxosCommit {
   void decide(Env& env, const TransactionId& id, Open& open, bool commit, Out& out);
   void vote(const TransactionId& id, bool prepared, Ticket after, Out& out);
   Ticket store(const Instances& instances, Out& out);
+  void forget_settled(const Vote& m);
   void tick(Env& env, Out& out);
   void arm(Env& env, Out& out);
 
@@ -146,6 +159,13 @@ class PaxosCommit {
   void on(Env& env, NodeId from, const Finished& m, Out& out);
   void hear_self(Env& env, Out& out);
   [[nodiscard]] std::size_t majority() const { return acceptors_.size() / 2 + 1; }
+
+  // bundles.cc
+  [[nodiscard]] bool votes_are(std::string_view how) const;
+  bool send_for_bundle(const TransactionId& id, Ticket after, Out& out);
+  void on(Env& env, NodeId from, const VoteForBundle& m, Out& out);
+  void on(Env& env, NodeId from, const AllPrepared& m, Out& out);
+  std::map<TransactionId, std::set<NodeId>> bundles_;  // as manager: the acceptors that sent AllPrepared
 
   atomic_commit::Settings settings_;
   std::vector<NodeId> acceptors_;
