@@ -1,6 +1,7 @@
 # Published results, each a run that is directed step by step.
 quorate_library(papers
   SOURCES
+    papers/accrual.cc
     papers/agreement.cc
     papers/byzantine.cc
     papers/commit.cc
@@ -9,7 +10,8 @@ quorate_library(papers
     papers/epidemics.cc
     papers/mining.cc
     papers/papers.cc
-  DEPENDS quorate_sim)
+    papers/quorums.cc
+  DEPENDS quorate_sim quorate_costs quorate_variants)
 quorate_test(papers
   SOURCES
     papers/papers_test.cc

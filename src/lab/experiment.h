@@ -16,6 +16,9 @@ using sim::Moment;
 using sim::arena::Outcome;
 using sim::arena::Setup;
 
+inline Duration from_ms(double ms) { return Duration(static_cast<std::int64_t>(ms * 1e6)); }
+inline double to_ms(Duration time) { return static_cast<double>(time.count()) / 1e6; }
+
 // A setup in which nothing happens by itself: each message takes `latency`, and each sync `sync`.
 inline Setup quiet(std::uint64_t seed, std::uint32_t nodes, Duration latency, Duration sync = {}) {
   Setup setup;

@@ -9,10 +9,10 @@ namespace quorate::registry {
 // Those that stand by themselves say it in their own entry.
 std::string_view use_when(const Descriptor& protocol) {
   static constexpr auto purposes = std::to_array<std::pair<std::string_view, std::string_view>>({
-      {"raft", "a log must be replicated, and nothing speaks for another: it is the best understood"},
-      {"paxos", "Paxos is to be seen as its paper has it, and speed does not matter"},
-      {"multi_paxos", "messages are often lost or late, and commands shall not wait behind a gap"},
-      {"zab", "ZooKeeper's clients are served, and things are to happen as they do there"},
+      {"raft", "you need a replicated log and have no special demands"},
+      {"paxos", "you want to study Paxos as published, and speed does not matter"},
+      {"multi_paxos", "messages are often lost or late, and commands must not wait behind a gap"},
+      {"zab", "you serve ZooKeeper clients and want the protocol that ZooKeeper uses"},
   });
   const auto at = std::ranges::find(purposes, protocol.name, [](const auto& each) { return each.first; });
   return at == purposes.end() ? "" : at->second;

@@ -68,6 +68,7 @@ double Detector::phi(const View& view, Instant now) const {
   if (view.gaps.empty()) return 0;
   const auto count = static_cast<double>(view.gaps.size());
   const double mean = view.sum / count;
+  if (settings_.exponential) return ms(now - view.last) / mean / std::log(10.0);
   const double variance = std::max(0.0, view.squares / count - mean * mean);
   const double spread = std::max(std::sqrt(variance), ms(settings_.interval) / 10);
   const double later = std::erfc((ms(now - view.last) - mean) / (spread * std::sqrt(2.0))) / 2;

@@ -31,6 +31,7 @@ enum class Kind : std::uint8_t {
 
 struct Settings {
   Kind kind = Kind::adaptive;
+  bool exponential = false;  // phi takes the gaps to be exponential instead of normal
   Duration interval = 10ms;  // between two heartbeats
   Duration timeout = 40ms;   // at first, and until phi has seen enough
   double threshold = 8;      // of phi

@@ -46,8 +46,8 @@ std::vector<Figure> run_coins(const Values& values) {
   for (const auto& [nodes, theirs] : {std::pair(3U, 2.6), std::pair(5U, 3.8), std::pair(7U, 5.5)}) {
     Sample taken;
     for (std::uint64_t i = 0; i < values.count("trials"); ++i) taken.add(rounds(i + 1, nodes));
-    figures.push_back({std::to_string(nodes) + " nodes: rounds in the mean", theirs, taken.mean(),
-                       .05 + 6 * taken.error()});
+    figures.push_back(
+        {std::to_string(nodes) + " nodes: mean rounds", theirs, taken.mean(), .05 + 6 * taken.error()});
   }
   return figures;
 }
@@ -64,11 +64,10 @@ std::vector<Figure> run_no_decision(const Values& values) {
     const bool coins = protocol.name == std::string_view("ben_or");
     const auto taken = static_cast<double>(siege ? siege->steps : 0);
     if (coins) {
-      figures.push_back({std::string(protocol.title) + ": steps until somebody decides, at most",
-                         static_cast<double>(steps) - 1, taken, 0, "", Figure::Kind::at_most});
+      figures.push_back({"Ben-Or: steps until a decision, at most", static_cast<double>(steps) - 1, taken, 0,
+                         "", Figure::Kind::at_most});
     } else {
-      figures.push_back({std::string(protocol.title) + ": steps in which nobody decides",
-                         static_cast<double>(steps), taken, 0});
+      figures.push_back({"Paxos: steps without a decision", static_cast<double>(steps), taken, 0});
     }
   }
   return figures;
@@ -81,10 +80,9 @@ Paper coins() {
           .title = "Nodes that toss coins agree in a few rounds",
           .source = "Ben-Or, Another Advantage of Free Choice (1983), protocol A; means of simulations",
           .set_up =
-              "half of the nodes want 0 and half 1; each goes on with the first n-t messages of a step, in a "
-              "random order; n = 2t+1",
-          .tolerance =
-              "half of the last published digit, three standard errors for our mean, and as much for theirs",
+              "n = 2t+1 nodes. Half propose 0 and half propose 1. Messages arrive in random order, and a "
+              "node uses the first n-t of each step.",
+          .tolerance = "Half a published digit, plus three standard errors for each of the two means.",
           .parameters = {{"trials", "runs of each", 5000, 500}},
           .run = run_coins};
 }
@@ -92,14 +90,14 @@ Paper coins() {
 Paper no_decision() {
   return {
       .name = "no-decision",
-      .title = "Where one may crash and time is unknown, no protocol without coins is sure to end",
+      .title = "No deterministic protocol is sure to decide (FLP)",
       .source =
           "Fischer, Lynch, Paterson, Impossibility of Distributed Consensus with One Faulty Process (1985)",
       .set_up =
-          "three nodes; an adversary orders all messages and delays none for ever; it does not know the "
-          "coins to come",
-      .tolerance = "none: nobody may decide within so many steps, but for those who toss coins",
-      .parameters = {{"steps", "of the adversary", 5000, 500}},
+          "Three nodes. An adversary orders the messages, but must deliver each. It can not foresee coin "
+          "tosses.",
+      .tolerance = "None. Paxos must not decide within the steps, and Ben-Or must.",
+      .parameters = {{"steps", "steps of the adversary", 5000, 500}},
       .run = run_no_decision};
 }
 

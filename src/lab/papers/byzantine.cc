@@ -1,10 +1,11 @@
 // What it costs to agree where some may lie.
-#include <set>
+#include <cmath>
 
 #include "core/byzantine_log.h"
 #include "lab/experiment.h"
 #include "lab/papers/paper.h"
 #include "registry/standalone.h"
+#include "sim/arena/costs.h"
 #include "sim/arena/keys.h"
 #include "sim/arena/run.h"
 
@@ -88,7 +89,24 @@ std::vector<Figure> run_byzantine_costs(const Values& values) {
   return figures;
 }
 
-// How many of so many runs end in two ways, with an adversary that lies in the last round.
+std::vector<Figure> run_linear_costs(const Values& values) {
+  constexpr std::uint32_t few = 7;
+  const auto many = static_cast<std::uint32_t>(values.count("nodes"));
+  std::vector<Figure> figures;
+  for (const auto& [name, exponent] : {std::pair("pbft", 2.0), std::pair("hotstuff", 1.0)}) {
+    const Standalone& protocol = *registry::find_standalone(name);
+    for (const auto& [of, count] : {std::pair("command", &sim::arena::costs_of_a_command),
+                                    std::pair("new leader", &sim::arena::costs_of_a_new_leader)}) {
+      const auto from = static_cast<double>(count(protocol, few).messages);
+      const auto to = static_cast<double>(count(protocol, many).messages);
+      figures.push_back({fmt::format("{}, {} ({:g} to {:g} messages)", name, of, from, to), exponent,
+                         std::log(to / from) / std::log((many - 1.0) / (few - 1.0)), .25});
+    }
+  }
+  return figures;
+}
+
+// The number of runs that end in disagreement, with an adversary that lies in the last round.
 double broken(std::uint64_t trials, const char* rounds) {
   const Standalone& protocol = *registry::find_standalone("dolev_strong");
   std::uint64_t apart = 0;
@@ -106,30 +124,40 @@ double broken(std::uint64_t trials, const char* rounds) {
 std::vector<Figure> run_signed_broadcast(const Values& values) {
   const std::uint64_t trials = values.count("trials");
   const double short_of_one = broken(trials, "f");
-  return {{"runs that end in two ways, with f+1 rounds", 0, broken(trials, nullptr), 0},
-          {"runs that do not, with f rounds, at most", static_cast<double>(trials) - 1,
-           static_cast<double>(trials) - short_of_one, 0, "", Figure::Kind::at_most}};
+  return {{"f+1 rounds: runs that disagree", 0, broken(trials, nullptr), 0},
+          {"f rounds: runs that disagree, at least", 1, short_of_one, 0, "", Figure::Kind::at_least}};
 }
 
 }  // namespace
 
 Paper byzantine_costs() {
-  return {
-      .name = "byzantine-costs",
-      .title = "All tell all: the messages grow with the square of the replicas",
-      .source = "Castro, Liskov, Practical Byzantine Fault Tolerance (1999), section 4",
-      .set_up = "one command; nobody lies; pre-prepare, prepare, commit; the client is a machine of its own",
-      .tolerance = "none: these are counts",
-      .parameters = {{"nodes", "the most replicas; from four on, by three", 13, 10, 4, 40}},
-      .run = run_byzantine_costs};
+  return {.name = "byzantine-costs",
+          .title = "PBFT's messages grow with the square of the replicas",
+          .source = "Castro, Liskov, Practical Byzantine Fault Tolerance (1999), section 4",
+          .set_up = "One command, and no replica lies. The client runs on its own machine.",
+          .tolerance = "None: these are counts.",
+          .parameters = {{"nodes", "the largest cluster; sizes are 4, 7, 10, ...", 13, 10, 4, 40}},
+          .run = run_byzantine_costs};
+}
+
+Paper linear_costs() {
+  return {.name = "linear-costs",
+          .title = "HotStuff's messages grow linearly, even for a new leader",
+          .source = "Yin, Malkhi, Reiter, Gueta, Abraham, HotStuff (2019)",
+          .set_up =
+              "Messages are counted among 7 replicas and among more. Each figure is the exponent of their "
+              "growth in n-1: 1 is linear and 2 is quadratic.",
+          .tolerance = "A quarter, since terms of lower order still count in small clusters.",
+          .parameters = {{"nodes", "replicas of the larger cluster", 31, 16, 10, 40}},
+          .run = run_linear_costs};
 }
 
 Paper signed_broadcast() {
   return {.name = "signed-broadcast",
-          .title = "With f liars it takes f+1 rounds, and one less is not enough",
+          .title = "Broadcast with f liars needs f+1 rounds",
           .source = "Dolev, Strong, Authenticated Algorithms for Byzantine Agreement (1983)",
-          .set_up = "four nodes, two of which lie together, in the last round too",
-          .tolerance = "none: with f+1 rounds no run may fail; with f one that fails is proof",
+          .set_up = "Four nodes. Two of them lie together, in the last round too.",
+          .tolerance = "None. No run may fail with f+1 rounds. One failure proves f rounds too few.",
           .parameters = {{"trials", "runs of each", 2000, 300}},
           .run = run_signed_broadcast};
 }

@@ -16,12 +16,17 @@ struct CommitCost {
 };
 
 // Of a transaction with a part at each node, until all know its outcome. The first node coordinates it.
-CommitCost of_commit(const char* name, std::uint32_t nodes, std::uint32_t faulty) {
+CommitCost of_commit(const char* name, std::uint32_t nodes, std::uint32_t faulty,
+                     const char* votes = "plain") {
   constexpr Duration latency = 10ms;
   const auto& make = std::get<ac::Factory>(registry::find_standalone(name)->make);
   const std::vector<NodeId> members = members_of(nodes);
   Experiment<ac::Protocol> run(quiet(1, nodes, latency, 1us), [&](std::uint32_t node, Recovered recovered) {
-    return make({.self = NodeId(node + 1), .members = members, .round_trip = latency * 100, .faulty = faulty},
+    return make({.self = NodeId(node + 1),
+                 .members = members,
+                 .round_trip = latency * 100,
+                 .faulty = faulty,
+                 .options = {{"votes", votes}}},
                 std::move(recovered));
   });
   Outcome before;
@@ -51,31 +56,34 @@ CommitCost of_commit(const char* name, std::uint32_t nodes, std::uint32_t faulty
 
 std::vector<Figure> run_commit_costs(const Values& values) {
   const auto n = static_cast<std::uint32_t>(values.count("nodes"));
-  const auto f = static_cast<std::uint32_t>(values.count("faulty"));
+  const auto f = std::min(static_cast<std::uint32_t>(values.count("faulty")), (n - 1) / 2);
   const CommitCost two_phase = of_commit("two_phase", n, f);
-  const CommitCost paxos = of_commit("paxos_commit", n, f);
+  const CommitCost paxos = of_commit("paxos_commit", n, f, "bundled");
+  const CommitCost faster = of_commit("paxos_commit", n, f, "faster");
   const double databases = n;
   const double faults = f;
-  const char* all_vote =
-      "each database tells all 2F+1 acceptors, not F+1 of them, and each passes on every vote as it comes";
   return {{"two-phase commit: messages", 3 * databases - 3, two_phase.messages, 0},
           {"two-phase commit: forced writes", databases + 1, two_phase.writes, 0},
-          {"Paxos Commit: messages", databases * (faults + 3) - 3, paxos.messages, 0, all_vote},
-          {"Paxos Commit: forced writes", databases + faults + 1, paxos.writes, 0, all_vote}};
+          {"Paxos Commit: messages", databases * (faults + 3) - 3, paxos.messages, 0},
+          {"Paxos Commit: forced writes", databases + faults + 1, paxos.writes, 0},
+          {"Faster Paxos Commit: messages", (databases - 1) * (2 * faults + 3), faster.messages, 0},
+          {"Faster Paxos Commit: forced writes", databases + faults + 1, faster.writes, 0},
+          {"Faster Paxos Commit: message delays saved", 1, paxos.delays - faster.delays, 0}};
 }
 
 }  // namespace
 
 Paper commit_costs() {
   return {.name = "commit-costs",
-          .title = "A commit that no single crash can block costs a few messages more",
+          .title = "A commit that survives a crash costs a few more messages",
           .source = "Gray, Lamport, Consensus on Transaction Commit (2006), figure 8",
           .set_up =
-              "a transaction with a part at each of N databases, none of which refuses; coordinator and "
-              "acceptors "
-              "stand at the databases; counted until all know the outcome",
-          .tolerance = "none: these are counts",
-          .parameters = {{"nodes", "databases, N", 5, 5, 3, 50}, {"faulty", "that may crash, F", 1, 1, 1, 1}},
+              "N databases take part, and all vote yes. The coordinator and the acceptors share machines "
+              "with them. Paxos Commit runs with votes=bundled and votes=faster. Counting ends when all know "
+              "the outcome.",
+          .tolerance = "None: these are counts.",
+          .parameters = {{"nodes", "databases, N", 5, 5, 3, 50},
+                         {"faulty", "acceptors that may crash, F; at most (N-1)/2", 1, 1, 1, 24}},
           .run = run_commit_costs};
 }
 

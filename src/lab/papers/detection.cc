@@ -82,24 +82,23 @@ std::vector<Figure> run_first_detection(const Values& values) {
   constexpr double e = std::numbers::e;
   const std::uint32_t few = 8;
   return {
-      {"periods until somebody probes who is gone", e / (e - 1), periods.mean(), .03 + 4 * periods.error()},
-      {"periods between two probes of a member by another, of eight, at most", 2.0 * few - 1,
-       longest_gap(1, few), 0, "", Figure::Kind::at_most}};
+      {"periods until the crashed member is probed", e / (e - 1), periods.mean(), .03 + 4 * periods.error()},
+      {"8 members: periods between probes, at most", 2.0 * few - 1, longest_gap(1, few), 0, "",
+       Figure::Kind::at_most}};
 }
 
 }  // namespace
 
 Paper first_detection() {
-  return {
-      .name = "first-detection",
-      .title = "A crash is noticed soon, however large the group is",
-      .source = "Das, Gupta, Motivala, SWIM (2002), sections 3.1 and 4.3",
-      .set_up = "each member probes one other in each period; one crashes",
-      .tolerance =
-          "four standard errors, and .03: e/(e-1) is the limit of ever larger groups, and nobody is probed "
-          "by chance alone here, but each once before any is again",
-      .parameters = {{"nodes", "members", 50, 50, 2, 1000}, {"trials", "crashes", 1000, 100}},
-      .run = run_first_detection};
+  return {.name = "first-detection",
+          .title = "SWIM notices a crash equally soon in groups of any size",
+          .source = "Das, Gupta, Motivala, SWIM (2002), sections 3.1 and 4.3",
+          .set_up = "Each member probes one other member per period. One member crashes.",
+          .tolerance =
+              "Four standard errors, plus 0.03: e/(e-1) is the limit for large groups, and our members probe "
+              "in a shuffled round.",
+          .parameters = {{"nodes", "members", 50, 50, 2, 1000}, {"trials", "crashes", 1000, 100}},
+          .run = run_first_detection};
 }
 
 }  // namespace quorate::lab

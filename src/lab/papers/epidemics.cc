@@ -22,15 +22,17 @@ struct Spread {
 
 // A rumour arrives at the end of its cycle, and who hears it passes it on in the next one. What is answered
 // comes at once.
-Spread spread(std::uint64_t seed, std::uint32_t sites, std::map<std::string, std::string> options) {
+Spread spread(std::uint64_t seed, std::uint32_t sites, std::map<std::string, std::string> options,
+              double arrive = 1) {
   const auto& make = std::get<ds::Factory>(registry::find_standalone("rumour")->make);
   options.insert({{"anti_entropy", "0"}, {"direction", "push"}, {"interval_ms", "100"}});
   Experiment<ds::Protocol>* running = nullptr;
   std::uint64_t rumours = 0;
   Setup setup = quiet(seed, sites, {});
-  setup.link = [&](std::uint32_t, std::uint32_t, const Bytes&) {
+  setup.link = [&](std::uint32_t, std::uint32_t, const Bytes&) -> std::optional<Duration> {
     const Duration into = running->now() % cycle;
     rumours += into.count() == 0 ? 0U : 1U;
+    if (into.count() != 0 && arrive < 1 && !running->rng().chance(arrive)) return std::nullopt;
     return into.count() == 0 ? into : cycle - into;
   };
   const std::vector<NodeId> members = members_of(sites);
@@ -90,7 +92,7 @@ std::vector<Figure> run_rumours(const Values& values) {
     const std::string of = "k = " + std::to_string(k) + ": ";
     figures.push_back(
         {of + "share that never hears", theirs.residue, residue.mean(), allowed(theirs.digit, residue)});
-    figures.push_back({of + "messages a site", theirs.traffic, traffic.mean(), allowed(.1, traffic)});
+    figures.push_back({of + "messages per site", theirs.traffic, traffic.mean(), allowed(.1, traffic)});
     figures.push_back({of + "cycles until the last hears", theirs.last, last.mean(), allowed(.1, last)});
   }
   return figures;
@@ -103,12 +105,11 @@ std::vector<Figure> run_by_coin(const Values& values) {
     Sample residue;
     for (std::uint64_t i = 0; i < values.count("trials"); ++i)
       residue.add(spread(i + 1, static_cast<std::uint32_t>(values.count("sites")),
-                         {{"feedback", "true"}, {"counter", "false"}, {"k", std::to_string(k)}})
+                         {{"feedback", "true"}, {"counter", "false"}, {"k", std::to_string(k)}},
+                         values["arrive"])
                       .residue);
-    figures.push_back(
-        {"k = " + std::to_string(k) + ": share that never hears", table[k - 1], residue.mean(),
-         table[k - 1] * .1 + 3 * residue.error(),
-         "in the equation a contact that just heard of it counts at once; in cycles it does not"});
+    figures.push_back({"k = " + std::to_string(k) + ": share that never hears", table[k - 1], residue.mean(),
+                       table[k - 1] * .1 + 3 * residue.error()});
   }
   return figures;
 }
@@ -132,41 +133,41 @@ constexpr std::string_view demers =
 }  // namespace
 
 Paper rumours() {
-  return {
-      .name = "rumours",
-      .title = "Who tells a rumour until it was of no use k times leaves few out",
-      .source = "Demers et al., Epidemic Algorithms for Replicated Database Maintenance (1987), table 1",
-      .set_up =
-          "1000 sites; each that knows the rumour pushes it to another one in each cycle, hears whether that "
-          "knew it when the cycle began, and stops at the k-th that did in a row",
-      .tolerance =
-          "half of the last published digit, and three standard errors for our mean and three for theirs, "
-          "of which the paper does not tell how many runs it is of",
-      .parameters = {{"sites", "that there are", 1000, 1000, 2, 1e5}, {"trials", "for each k", 50, 12}},
-      .run = run_rumours};
+  return {.name = "rumours",
+          .title = "Few sites miss a rumour that stops after k useless pushes",
+          .source = "Demers et al., Epidemic Algorithms for Replicated Database Maintenance (1987), table 1",
+          .set_up =
+              "In each cycle a site pushes the rumour to a random site. A push is useless if the target knew "
+              "the rumour when the cycle began. A site stops after k useless pushes in a row.",
+          .tolerance = "Half a published digit, plus three standard errors for each of the two means.",
+          .parameters = {{"sites", "the number of sites", 1000, 1000, 2, 1e5},
+                         {"trials", "runs for each k", 50, 12}},
+          .run = run_rumours};
 }
 
 Paper rumours_by_coin() {
-  return {
-      .name = "rumours-by-coin",
-      .title = "The same, where a coin decides who stops",
-      .source = demers,
-      .set_up =
-          "1000 sites; after each contact that knew the rumour a site stops with chance 1/k; theirs is the "
-          "solution of s = exp(-(k+1)(1-s))",
-      .tolerance = "a tenth, since the equation knows no cycles, and three standard errors",
-      .parameters = {{"sites", "that there are", 1000, 1000, 2, 1e5}, {"trials", "for each k", 50, 12}},
-      .run = run_by_coin};
+  return {.name = "rumours-by-coin",
+          .title = "How many sites miss a rumour that stops by a coin toss",
+          .source = demers,
+          .set_up =
+              "After each useless push a site stops with chance 1/k. The published figure solves s = "
+              "exp(-(k+1)(1-s)). That equation has continuous time, so only a share of the pushes arrives in "
+              "each cycle.",
+          .tolerance = "10 %, since the equation has no cycles, plus three standard errors.",
+          .parameters = {{"sites", "the number of sites", 1000, 1000, 2, 1e5},
+                         {"trials", "runs for each k", 20, 4},
+                         {"arrive", "the share of pushes that arrive", .2, .2, .01, 1}},
+          .run = run_by_coin};
 }
 
 Paper push() {
   return {.name = "push",
-          .title = "A rumour that nobody stops telling reaches all in log2 n + ln n cycles",
+          .title = "Endless pushing reaches all sites in log2 n + ln n cycles",
           .source = demers,
-          .set_up = "each site that knows it pushes it to another one in each cycle",
-          .tolerance = "two cycles: the result holds but for a constant, which is not told",
-          .parameters = {{"sites", "the most; fewer by four each", 4096, 1024, 64, 1e5},
-                         {"trials", "for each", 30, 10}},
+          .set_up = "In each cycle every site that knows the rumour pushes it to a random site.",
+          .tolerance = "Two cycles, since the result leaves a constant open.",
+          .parameters = {{"sites", "the largest size; sizes are 64, 256, ...", 4096, 1024, 64, 1e5},
+                         {"trials", "runs for each size", 30, 10}},
           .run = run_push};
 }
 

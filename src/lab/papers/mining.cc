@@ -1,6 +1,8 @@
 // Two who mine against each other. No node runs here: the results are of the race alone, and so are ours.
 #include <cmath>
 
+#include <fmt/format.h>
+
 #include "core/rng.h"
 #include "lab/papers/paper.h"
 
@@ -44,10 +46,10 @@ std::vector<Figure> run_double_spend(const Values& values) {
   };
   std::vector<Figure> figures;
   for (const auto& [z, theirs] : {std::pair(1, .2045873), std::pair(5, .0009137), std::pair(10, .0000012)})
-    figures.push_back({of("as the paper reckons", z), theirs, as_reckoned(.1, z), .5e-7});
+    figures.push_back({of("Nakamoto's formula", z), theirs, as_reckoned(values["power"], z), .5e-7});
   const std::uint64_t trials = values.count("trials");
   for (const auto& [z, theirs] : {std::pair(5, .00178), std::pair(6, .00059)})
-    figures.push_back({of("in the race itself", z), theirs, raced(.1, z, trials),
+    figures.push_back({of("simulated race", z), theirs, raced(values["power"], z, trials),
                        .5e-5 + 4 * std::sqrt(theirs / static_cast<double>(trials))});
   return figures;
 }
@@ -86,8 +88,9 @@ double earned(double alpha, std::uint64_t blocks) {
 std::vector<Figure> run_selfish(const Values& values) {
   const std::uint64_t blocks = values.count("blocks");
   const double error = 4 / std::sqrt(static_cast<double>(blocks));
-  return {{"of one with a third of the power", .3333, earned(1.0 / 3, blocks), .5e-4 + error},
-          {"of one with 40 % of it", .4837, earned(.4, blocks), .5e-4 + error}};
+  return {{"revenue with a third of the power", .3333, earned(1.0 / 3, blocks), .5e-4 + error},
+          {fmt::format("revenue with {:g} % of the power", values["power"] * 100), .4837,
+           earned(values["power"], blocks), .5e-4 + error}};
 }
 
 }  // namespace
@@ -95,28 +98,30 @@ std::vector<Figure> run_selfish(const Values& values) {
 Paper double_spend() {
   return {
       .name = "double-spend",
-      .title = "The chance to take back a payment that lies some blocks deep",
+      .title = "The chance to undo a payment that is z blocks deep",
       .source =
           "Nakamoto, Bitcoin (2008), section 11; Rosenfeld, Analysis of Hashrate-Based Double Spending "
           "(2014)",
       .set_up =
-          "the attacker has a tenth of the power; the paper takes the time of z blocks for their expected "
-          "one, which makes the risk look smaller than it is",
-      .tolerance = "the digits that were published; of the race four standard errors, too",
-      .parameters = {{"trials", "races for each depth", 5'000'000, 500'000}},
+          "The attacker has a tenth of the hash power. No node runs: this is the race of blocks alone. "
+          "Nakamoto's formula assumes that z blocks take their expected time, which understates the risk.",
+      .tolerance = "The published digits. The race gets four standard errors more.",
+      .parameters = {{"trials", "races for each depth", 5'000'000, 500'000},
+                     {"power", "the attacker's share of the hash power", .1, .1, .001, .45}},
       .run = run_double_spend};
 }
 
 Paper selfish_mining() {
-  return {
-      .name = "selfish-mining",
-      .title = "A pool that hides its blocks earns more than its share, from a third of the power on",
-      .source = "Eyal, Sirer, Majority Is Not Enough: Bitcoin Mining Is Vulnerable (2014)",
-      .set_up =
-          "one pool hides its blocks; where two chains compete, the others build on their own (gamma = 0)",
-      .tolerance = "four standard errors of a share among so many blocks",
-      .parameters = {{"blocks", "that are found", 10'000'000, 1'000'000}},
-      .run = run_selfish};
+  return {.name = "selfish-mining",
+          .title = "Hiding blocks pays from a third of the hash power on",
+          .source = "Eyal, Sirer, Majority Is Not Enough: Bitcoin Mining Is Vulnerable (2014)",
+          .set_up =
+              "One pool hides its blocks. In a tie the others build on their own block (gamma = 0). No node "
+              "runs: this is the race of blocks alone.",
+          .tolerance = "Four standard errors.",
+          .parameters = {{"blocks", "blocks to mine", 10'000'000, 1'000'000, 1000},
+                         {"power", "the pool's share in the second row", .4, .4, .001, .49}},
+          .run = run_selfish};
 }
 
 }  // namespace quorate::lab

@@ -20,11 +20,11 @@ struct Figure {
   double ours = 0;
   double tolerance = 0;  // how far ours may be from theirs
   std::string why = {};  // ours is known to differ
-  enum class Kind { value, at_most } kind = Kind::value;
+  enum class Kind { value, at_most, at_least } kind = Kind::value;
 
   [[nodiscard]] bool met() const {
     const double above = ours - theirs;
-    return above <= tolerance && (kind == Kind::at_most || above >= -tolerance);
+    return (kind == Kind::at_least || above <= tolerance) && (kind == Kind::at_most || above >= -tolerance);
   }
 };
 
@@ -74,5 +74,10 @@ struct Paper {
 [[nodiscard]] Paper coins();
 [[nodiscard]] Paper signed_broadcast();
 [[nodiscard]] Paper no_decision();
+[[nodiscard]] Paper leader_crash();
+[[nodiscard]] Paper phi_accrual();
+[[nodiscard]] Paper flexible_quorums();
+[[nodiscard]] Paper ensemble_size();
+[[nodiscard]] Paper linear_costs();
 
 }  // namespace quorate::lab

@@ -1,6 +1,8 @@
 #include <gmock/gmock.h>
 
 #include "lab/papers/paper.h"
+#include "registry/standalone.h"
+#include "sim/arena/run.h"
 
 namespace quorate::lab {
 namespace {
@@ -29,11 +31,25 @@ TEST(Papers, TheSameRunGivesTheSameFigures) {
   for (std::size_t i = 0; i < first.size(); ++i) EXPECT_EQ(first[i].ours, again[i].ours);
 }
 
+// The savings of commit-costs count only if these variants are still correct.
+TEST(Papers, BundledVotesSurviveAllFaults) {
+  const Standalone& protocol = *registry::find_standalone("paxos_commit");
+  sim::arena::Setup setup;
+  setup.harms = sim::arena::borne_by(protocol);
+  for (const char* votes : {"bundled", "faster"}) {
+    setup.options["votes"] = votes;
+    for (setup.seed = 1; setup.seed <= 200; ++setup.seed)
+      ASSERT_EQ(sim::arena::run_seed(protocol, setup).failure, "") << votes << ", seed " << setup.seed;
+  }
+}
+
 TEST(Figure, IsMetWithinItsToleranceOnBothSides) {
   EXPECT_TRUE((Figure{"", 10, 11, 1}).met());
   EXPECT_FALSE((Figure{"", 10, 12, 1}).met());
   EXPECT_FALSE((Figure{"", 10, 8, 1}).met());
   EXPECT_TRUE((Figure{"", 10, 8, 1, "", Figure::Kind::at_most}).met());
+  EXPECT_TRUE((Figure{"", 10, 12, 1, "", Figure::Kind::at_least}).met());
+  EXPECT_FALSE((Figure{"", 10, 8, 1, "", Figure::Kind::at_least}).met());
 }
 
 }  // namespace

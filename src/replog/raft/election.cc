@@ -17,7 +17,7 @@ constexpr unsigned max_spread = 16;
 void Raft::arm_election(Context& c, bool redraw) {
   if (redraw || election_timeout_ == Duration{}) {  // §3.4: randomised, [T, 2T) at first, wider after splits
     const Duration least = settings_.election_timeout;
-    election_timeout_ = c.env.rng.between(least, least + least * spread_);
+    election_timeout_ = c.env.rng.between(least, least + options_.timeout_range.value_or(least * spread_));
   }
   election_deadline_ = c.env.now + election_timeout_;
   if (election_timer_at_ && *election_timer_at_ <= election_deadline_) return;
@@ -51,6 +51,7 @@ void Raft::election_due(Context& c) {
     ++failed_campaigns_;
     if (heard_by_quorum()) spread_ = std::min(spread_ * 2, max_spread);
   }
+  if (!options_.pre_vote) return campaign(c, Campaign::election);
   campaign(c, Campaign::pre_vote);
 }
 

@@ -36,6 +36,9 @@ const char* to_string(State state);
 struct Options {                            // more is refused as busy
   std::size_t max_open_bytes = 64U << 20U;  // proposed and not committed
   std::size_t max_reads = 65'536;           // of this node's host, without an answer
+  // For the lab, which repeats the paper's elections.
+  bool pre_vote = true;
+  std::optional<Duration> timeout_range = {};  // none: one timeout at first, and wider after split votes
 };
 
 class Raft {
