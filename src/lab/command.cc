@@ -19,12 +19,12 @@ struct Verb {
 };
 
 constexpr auto verbs = std::to_array<Verb>({
-    {"list", "every protocol there is: what it survives, and when to use it", &define_list},
-    {"compare", "what decisions cost, and what becomes of them when something goes wrong", &define_compare},
-    {"choose", "a few questions, and the protocol that suits the answers", &define_choose},
-    {"papers", "published results, measured again: theirs beside ours", &define_papers},
-    {"run", "a scenario or a protocol, step by step, as a sequence diagram", &define_run},
-    {"show", "a run as a page that you play forwards and backwards in a browser", &define_show},
+    {"list", "list the protocols: what each survives, and when to use it", &define_list},
+    {"compare", "measure what a decision costs, with and without faults", &define_compare},
+    {"choose", "answer four questions and get a protocol", &define_choose},
+    {"papers", "repeat published experiments and compare the figures", &define_papers},
+    {"run", "draw a scenario or a protocol as a sequence diagram", &define_run},
+    {"show", "write a run as an HTML page that plays forwards and backwards", &define_show},
 });
 
 int refuse(const std::string& name, const std::string& problem) {
@@ -41,7 +41,7 @@ std::string names() {
 }  // namespace
 
 int lab_main(std::vector<std::string> arguments, const sim::Dress& dress) {
-  CLI::App app("See, compare and choose consensus protocols. Every figure comes from a run of the real code.",
+  CLI::App app("See, compare and choose consensus protocols. They run on a simulated network.",
                "quorate lab");
   std::array<Action, verbs.size()> actions;
   std::array<CLI::App*, verbs.size()> subs{};
@@ -51,7 +51,7 @@ int lab_main(std::vector<std::string> arguments, const sim::Dress& dress) {
   }
   if (dress && !dress(app)) return 0;
   for (CLI::App* sub : subs) sub->formatter(app.get_formatter());
-  if (arguments.empty()) return refuse("quorate lab", "wants a verb: " + names());
+  if (arguments.empty()) return refuse("quorate lab", "needs a verb: " + names());
   const std::string first = arguments.front();
   const auto chosen =
       std::ranges::find(verbs, first, [](const Verb& verb) { return std::string(verb.name); });
@@ -66,7 +66,7 @@ int lab_main(std::vector<std::string> arguments, const sim::Dress& dress) {
   } catch (const CLI::ParseError& error) {
     return refuse(name, error.what());
   }
-  if (chosen == verbs.end()) return refuse(name, "wants a verb: " + names());
+  if (chosen == verbs.end()) return refuse(name, "needs a verb: " + names());
   try {
     return actions[static_cast<std::size_t>(chosen - verbs.begin())]();
   } catch (const Refusal& refusal) {

@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 
 #include "lab/protocols.h"
+#include "lab/text.h"
 
 namespace quorate::lab {
 namespace {
@@ -48,7 +49,7 @@ TEST(LabList, TellsOfEveryProtocolWhatItIsFor) {
     EXPECT_TRUE(names.insert(each.name).second) << each.name;
     EXPECT_FALSE(each.use_when.empty()) << each.name;
     EXPECT_FALSE(each.paper.empty()) << each.name;
-    EXPECT_THAT(said.out, HasSubstr(std::string(each.use_when)));
+    EXPECT_THAT(said.out, HasSubstr(wrapped("    use it when  ", each.use_when)));
   }
 }
 

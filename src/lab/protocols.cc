@@ -33,6 +33,8 @@ std::vector<Entry> protocols() {
   return out;
 }
 
+bool in_server(const Entry& protocol) { return registry::find(protocol.name).has_value(); }
+
 std::string nodes_formula(const Entry& protocol) {
   const std::size_t each = protocol.nodes_for(2) - protocol.nodes_for(1);
   const std::size_t more = protocol.nodes_for(1) - each;

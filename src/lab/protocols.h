@@ -25,6 +25,8 @@ struct Entry {
 
 [[nodiscard]] std::vector<Entry> protocols();
 
+[[nodiscard]] bool in_server(const Entry& protocol);
+
 // "2f+1": how many nodes it takes for f faulty ones.
 [[nodiscard]] std::string nodes_formula(const Entry& protocol);
 

@@ -40,6 +40,21 @@ TEST(LabRun, WhatIsNotThereIsAnsweredWithWhatIsAlike) {
   EXPECT_THAT(problem_of("nonsense"), HasSubstr("quorate lab run"));
 }
 
+TEST(LabRun, SpacesAndCommentsDoNotChangeAScenario) {
+  const auto drawn = [](const std::string& text) {
+    return sim::draw(play({"mine", "protocol raft\nnodes 3\ncampaign 1\n" + text}), "lanes");
+  };
+  EXPECT_EQ(drawn("deliver 1 -> 2 # first\n  # then\npartition 1, 2|3\nadvance 1 ,2 2s\nsettle\n"),
+            drawn("deliver 1->2\npartition 1,2 | 3\nadvance 1,2 2000ms\nsettle\n"));
+}
+
+TEST(LabRun, OneMistakeGivesOneMessage) {
+  for (const char* text :
+       {"protocol rat\nnodes 3\nelect\n", "nodes 3\nelect\n", "protocol raft\nnodes 3\npartition 1 | 7\n"})
+    EXPECT_THAT(sim::run_scenario(text).mistakes, testing::SizeIs(1)) << text;
+  EXPECT_THROW((void)play({"empty", "# only a comment\n\n"}), Refusal);
+}
+
 TEST(LabRun, CommandsAreWithoutWhatHappened) {
   const std::string commands = commands_of("# one\npropose 1 a\n----\n1 commits 1 a\n\nsettle\n");
   EXPECT_EQ(commands, "# one\npropose 1 a\nsettle\n");

@@ -22,14 +22,14 @@ constexpr std::array<std::string_view, 5> families{
     "simulate {0} nodes={1} faults=none\nseed 1\n",
 };
 constexpr std::string_view of_a_log =
-    "protocol {0}\nnodes 3\n# Somebody is to lead.\nelect\n# A command is committed.\npropose leader "
+    "protocol {0}\nnodes 3\n# The nodes elect a leader.\nelect\n# A command is committed.\npropose leader "
     "hello\nsettle\n";
 
 }  // namespace
 
 std::optional<std::string> calm_scenario(std::string_view protocol) {
   if (const Standalone* alone = registry::find_standalone(protocol)) {
-    // Whoever signs wants keys, and more: the arena has all that.
+    // Only the arena provides keys, traitors and changing members.
     const bool simulated = alone->tells_members || alone->signs || alone->assumes.traitors;
     const std::string_view text = simulated ? families.back() : families[alone->make.index()];
     return fmt::format(fmt::runtime("# {2}\n" + std::string(text)), protocol, alone->nodes_for(1),

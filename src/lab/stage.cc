@@ -38,7 +38,7 @@ Wanted find_wanted(const std::string& what) {
   }
   if (auto calm = calm_scenario(what)) return {what, std::move(*calm)};
   throw Refusal{"there is no file, protocol or scenario '" + what + "'; " +
-                (similar.empty() ? "quorate lab run tells the scenarios, quorate lab list the protocols"
+                (similar.empty() ? "quorate lab run lists the scenarios, and quorate lab list the protocols"
                                  : "do you mean:" + similar)};
 }
 
@@ -50,10 +50,12 @@ sim::Story play(const Wanted& scenario, sim::Trace* trace) {
   sim::ScenarioResult played = sim::run_scenario(scenario.text, trace);
   std::erase_if(played.story.happenings,
                 [](const sim::Happening& each) { return each.text.starts_with("Receipt "); });
+  if (!played.failed() && played.story.cast.empty())
+    throw Refusal{scenario.name + " starts no node; quorate lab run raft --commands prints an example"};
   if (!played.failed()) return std::move(played.story);
-  std::string told = "this does not come out:";
+  std::string told = "the scenario has mistakes:";
   for (const std::string& mistake : played.mistakes) told += "\n  " + scenario.name + ", " + mistake;
-  throw Refusal{told + "\nThe guide to scenarios, docs/guide/scenarios.md, has all commands."};
+  throw Refusal{told + "\ndocs/guide/scenarios.md describes all commands."};
 }
 
 }  // namespace quorate::lab

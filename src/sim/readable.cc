@@ -52,7 +52,8 @@ std::string of_register(const RegisterCommand& command) {
 
 std::optional<std::string> of_register(const Bytes& command) {
   const auto known = codec::decode<RegisterCommand>(command);
-  if (!known || known->id == 0 || !std::ranges::all_of(known->key.view(), prints)) return std::nullopt;
+  if (!known || known->id == 0 || known->key.empty() || !std::ranges::all_of(known->key.view(), prints))
+    return std::nullopt;
   return of_register(*known);
 }
 
@@ -70,9 +71,11 @@ std::string readable(std::string_view bytes) {
   if (bytes.size() <= longest && printed == bytes.size()) return without_digits(std::string(bytes));
   const Bytes copy = Bytes::copy(bytes);
   const auto batch = codec::decode<replica::CommandBatch>(copy);
-  if (batch && !batch->commands.empty()) return of_batch(*batch);
+  if (batch && !of_batch(*batch).empty()) return of_batch(*batch);
   if (const auto command = of_register(copy)) return *command;
-  if (printed > bytes.size() * 2 / 3) return words_in(bytes);
+  // A long mix of text and binary is an encoded structure, such as a block. Its words would be noise.
+  if (printed == bytes.size() || (bytes.size() <= longest && printed > bytes.size() * 2 / 3))
+    return words_in(bytes);
   std::string text;
   for (const char c : bytes.substr(0, 2)) text += fmt::format("{:02x}", static_cast<unsigned char>(c));
   return text + "..";

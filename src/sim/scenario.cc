@@ -55,9 +55,7 @@ class Runner {
     }
     if (!chapter_.empty() && shown_) chapter();
     chapter_.clear();
-    std::istringstream split(line);
-    Words words;
-    for (std::string word; split >> word;) words.push_back(word);
+    Words words = words_of(line);
     if (!words.empty()) std::ranges::transform(words[0], words[0].begin(), [](char c) { return lower(c); });
     if (!words.empty()) act(words);
   }
@@ -103,8 +101,13 @@ class Runner {
     if (words[0] == "show" || words[0] == "hide") {
       shown_ = words[0] == "show";
     } else if (const auto made = stages.find(words[0]); made != stages.end()) {
+      unstaged_ = true;
       stage(made->second(words));
+      unstaged_ = false;
+    } else if (unstaged_) {
+      return;
     } else if (!theatre_) {
+      unstaged_ = true;
       throw Usage{"a scenario begins with its protocol, as in: protocol raft"};
     } else {
       theatre_->run(words);
@@ -117,6 +120,7 @@ class Runner {
   std::unique_ptr<Theatre> theatre_;
   std::string chapter_;
   bool shown_ = true;
+  bool unstaged_ = false;  // the protocol is wrong or missing: one mistake, not one on each line
 };
 
 }  // namespace

@@ -55,7 +55,8 @@ class Reader {
   }
 
   void message(Kind kind, NodeId from, NodeId to, const std::string& text) {
-    static constexpr std::array<std::string_view, 4> idle{"Receipt", "Heartbeat", "Hello", "Status"};
+    static constexpr std::array<std::string_view, 5> idle{"Receipt", "Heartbeat", "Hello", "Status",
+                                                          "NewTransaction"};
     const std::string type = text.substr(0, text.find(' '));
     if (std::ranges::find(idle, type) != idle.end()) return;
     if (std::exchange(said_[{from, to, type}], text) != text) add(kind, from, to, text);

@@ -34,14 +34,13 @@ bool bears_liars(const Entry& protocol) {
 std::string against(const Entry& protocol, const Need& need, std::uint32_t voters) {
   if (need.liars && !bears_liars(protocol)) return "one node that lies is enough to break it";
   if (voters < protocol.nodes_for(1))
-    return fmt::format("it takes {} nodes to survive one faulty", protocol.nodes_for(1));
+    return fmt::format("it needs {} nodes to survive one fault", protocol.nodes_for(1));
   if (protocol.alone != nullptr && protocol.alone->assumes.synchronous)
-    return "it is wrong as soon as a message is late";
+    return "a late message can make it unsafe";
   return {};
 }
 
-// Who never ends where somebody dies is last; then time counts, with nobody dead and with somebody; then the
-// load.
+// A protocol that blocks after a crash comes last. Then come latency, time to recover, and messages.
 auto rank(const Candidate& each) {
   const Wait& dies = each.row.waits[0];
   return std::tuple(dies.end != Wait::End::decided, std::round(each.row.latency_ms * 10), std::round(dies.ms),

@@ -32,21 +32,23 @@ std::string json_of(const Row& row) {
 }  // namespace
 
 std::string text_of(const std::vector<Row>& rows) {
-  std::string out = fmt::format("{:17}{:>42}   {:>10}   {}\n", "", "a decision costs", "",
-                                "a client waits at most, ms, when");
-  out += fmt::format("{:17}{:>5} {:>6} {:>8} {:>6} {:>6} {:>7} {:>10} {:>9} {:>7} {:>7} {:>7}\n", "", "nodes",
-                     "delays", "messages", "bytes", "writes", "ms", "a core, /s", "leader", "link", "one is",
-                     "one");
-  out += fmt::format("{:17}{:>5} {:>6} {:>8} {:>6} {:>6} {:>7} {:>10} {:>9} {:>7} {:>7} {:>7}\n", "", "", "",
-                     "", "", "", "", "", "dies", "breaks", "slow", "lies");
+  std::string out =
+      fmt::format("{:23}{:-^37}{:10}{:-^29}\n", "", " a decision costs ", "", " longest wait, ms ");
+  out +=
+      fmt::format("{:60}{:>9} {:>6} {:>7} {:>6} {:>7}\n", "", "rate per", "leader", "link", "slow", "leader");
+  out +=
+      "protocol         nodes delays messages  bytes writes      ms     core   dies  breaks   node    lies\n";
   for (const Row& row : rows) {
-    out += fmt::format(
-        "{:17}{:>5} {:>6.1f} {:>8.1f} {:>6.0f} {:>6.1f} {:>7.1f} {:>10} {:>9} {:>7} {:>7} {:>7}\n",
-        row.protocol.name, row.nodes, row.delays, row.messages, row.bytes, row.writes, row.latency_ms,
-        row.per_core ? fmt::format("{:.0f}", *row.per_core) : "", told(row.waits[0]), told(row.waits[1]),
-        told(row.waits[2]), told(row.waits[3]));
+    out +=
+        fmt::format("{:17}{:>5} {:>6.1f} {:>8.1f} {:>6.0f} {:>6.1f} {:>7.1f} {:>8} {:>6} {:>7} {:>6} {:>7}\n",
+                    row.protocol.name, row.nodes, row.delays, row.messages, row.bytes, row.writes,
+                    row.latency_ms, row.per_core ? fmt::format("{:.0f}", *row.per_core) : "-",
+                    told(row.waits[0]), told(row.waits[1]), told(row.waits[2]), told(row.waits[3]));
   }
-  return out;
+  return out +
+         "\nrate per core: decisions a second when one core runs all nodes; it varies between runs.\n"
+         "longest wait: of a client after the fault; this is the time to recover.\n"
+         "never: no decision within 1500 round trips. apart: honest nodes decided differently.\n";
 }
 
 std::string json_of(const std::vector<Row>& rows) {

@@ -7,6 +7,7 @@
 
 #include "lab/compare/choice.h"
 #include "lab/compare/table.h"
+#include "lab/text.h"
 #include "lab/verbs/verbs.h"
 
 namespace quorate::lab {
@@ -27,7 +28,7 @@ std::string ask(const std::string& question, const std::string& usual) {
   std::fflush(stdout);
   std::string line;
   if (!std::getline(std::cin, line))
-    throw Refusal{"the answers ended; --help has the flags that say the same"};
+    throw Refusal{"the input ended before the last answer; flags can give the answers instead"};
   const std::size_t begin = line.find_first_not_of(" \t\r");
   if (begin == std::string::npos) return usual;
   return line.substr(begin, line.find_last_not_of(" \t\r") - begin + 1);
@@ -51,16 +52,14 @@ void ask(CLI::App& app, const char* option, const std::string& question, const s
 
 void ask_all(CLI::App& app) {
   ask(app, "--consistency",
-      "What must hold?\n"
-      "  order   all nodes do the same, in the same order (a database, a configuration)\n"
-      "  value   they agree once, on one thing\n"
-      "  commit  parts of a transaction at several nodes happen, or none does\n"
-      "  news    copies may differ for a while\n",
+      "What consistency do you need?\n"
+      "  order   all nodes execute the same commands in the same order (a database)\n"
+      "  value   the nodes agree on one value, once\n"
+      "  commit  a transaction takes effect at all of its nodes or at none\n"
+      "  news    copies may differ for a while, and converge\n",
       "order");
   ask(app, "--faults", "May nodes lie, or do they only crash? lie or crash", "crash");
-  ask(app, "--latency",
-      "How long does a message take between them, in ms? In a room .1, in a country 5, around the world 100",
-      "1");
+  ask(app, "--latency", "How many ms does a message take? (room 0.1, country 5, world 100)", "1");
   ask(app, "--nodes", "How many nodes take part?", "3");
   fmt::print("\n");
 }
@@ -70,7 +69,7 @@ std::string title_of(const Entry& protocol) { return fmt::format("{} ({})", prot
 void print_costs(const Choice& choice, Want want) {
   if (want == Want::news) {
     for (const Candidate& each : choice.candidates)
-      fmt::print("  {:17} all know after {:.0f} ms, and {:.1f} messages a node\n", each.row.protocol.name,
+      fmt::print("  {:17} all nodes know after {:.0f} ms; {:.1f} messages per node\n", each.row.protocol.name,
                  each.spread.all_know_ms, each.spread.messages);
     return;
   }
@@ -87,20 +86,22 @@ int answer(const Asked& arguments) {
   need.nodes = arguments.nodes;
   const Choice choice = choose(need);
   if (choice.candidates.empty()) {
-    fmt::print("None of them will do.\n");
+    fmt::print("No protocol meets these needs.\n");
   } else {
     const Entry& best = choice.candidates.front().row.protocol;
-    fmt::print("{}\n\nUse it when {}.\n", title_of(best), best.use_when);
+    fmt::print("{}\n\n{}", title_of(best), wrapped("", fmt::format("Use it when {}.", best.use_when)));
     if (choice.voters < need.nodes)
-      fmt::print("{} of the {} nodes decide; more would make each decision slower.\n", choice.voters,
-                 need.nodes);
-    fmt::print("{}\nMeasured as you need it, the best first:\n\n",
-               best.log != nullptr
+      fmt::print("Let {} of the {} nodes vote: {} voters survive f faults, and more are slower.\n",
+                 choice.voters, need.nodes, nodes_formula(best));
+    fmt::print("{}\nRanked by {}:\n\n",
+               in_server(best)
                    ? "The server has it: quorate serve, with protocol = \"" + std::string(best.name) + "\".\n"
-                   : "It is in the library and in the simulator; no server carries it.\n");
+                   : "It is in the library and in the simulator; the server does not run it.\n",
+               need.want == Want::news ? "the time until all nodes know"
+                                       : "surviving a crash, then by latency, time to recover and messages");
     print_costs(choice, need.want);
   }
-  if (!choice.out.empty()) fmt::print("\nNot these:\n");
+  if (!choice.out.empty()) fmt::print("\nRuled out:\n");
   for (const std::string& each : choice.out) fmt::print("  {}\n", each);
   return choice.candidates.empty() ? 1 : 0;
 }
@@ -110,14 +111,14 @@ int answer(const Asked& arguments) {
 Action define_choose(CLI::App& app) {
   const auto arguments = std::make_shared<Asked>();
   app.add_option("--consistency", arguments->consistency,
-                 "what must hold: all in one order, one value once, a transaction "
-                 "as a whole, or news that reach all sooner or later")
+                 "order: one log; value: one decision; commit: atomic transactions; "
+                 "news: eventual consistency")
       ->check(CLI::IsMember(std::vector<std::string>(wants.begin(), wants.end())));
-  app.add_option("--faults", arguments->faults, "what nodes may do")
+  app.add_option("--faults", arguments->faults, "what a faulty node may do")
       ->check(CLI::IsMember(std::vector<std::string>{"crash", "lie"}));
-  app.add_option("--latency", arguments->latency_ms, "of a message between them, ms")
+  app.add_option("--latency", arguments->latency_ms, "the time a message takes, ms")
       ->check(CLI::Range(0.01, 1000.0));
-  app.add_option("--nodes", arguments->nodes, "that take part")->check(CLI::Range(2, 1000));
+  app.add_option("--nodes", arguments->nodes, "the number of nodes")->check(CLI::Range(2, 1000));
   return [arguments, &app] {
     bool told = false;
     for (const CLI::Option* each : app.get_options()) told = told || each->count() != 0;

@@ -27,11 +27,10 @@ std::vector<Entry> chosen(const Compared& arguments) {
   std::vector<Entry> out;
   for (const std::string& name : arguments.names) {
     const auto at = std::ranges::find(all, name, &Entry::name);
-    if (at == all.end())
-      throw Refusal{"no protocol is called " + name + "; quorate lab list has those there are"};
-    if (!decides(*at)) throw Refusal{name + " spreads news or grows a chain: it has no decisions to compare"};
+    if (at == all.end()) throw Refusal{"no protocol is called " + name + "; quorate lab list shows them all"};
+    if (!decides(*at)) throw Refusal{name + " is a gossip or chain protocol: it has no decisions to compare"};
     if (!fits(*at))
-      throw Refusal{fmt::format("{} needs {} nodes for {} faulty", name,
+      throw Refusal{fmt::format("{} needs {} nodes for --faults {}", name,
                                 at->nodes_for(arguments.terms.faults), arguments.terms.faults)};
     out.push_back(*at);
   }
@@ -42,21 +41,17 @@ std::vector<Entry> chosen(const Compared& arguments) {
 }
 
 int run(Compared arguments) {
-  const auto time = [](double ms) { return Duration(static_cast<std::int64_t>(ms * 1e6)); };
-  arguments.terms.latency = time(arguments.latency_ms);
-  arguments.terms.sync = time(arguments.sync_ms);
+  arguments.terms.latency = from_ms(arguments.latency_ms);
+  arguments.terms.sync = from_ms(arguments.sync_ms);
   std::vector<Row> rows;
   for (const Entry& each : chosen(arguments)) rows.push_back(measure(each, arguments.terms, true));
+  if (rows.empty()) throw Refusal{"no protocol survives that many faults with so few nodes"};
   if (arguments.json) {
     fmt::print("{}", json_of(rows));
     return 0;
   }
-  fmt::print("a message takes {:g} ms, a sync of a disk {:g} ms\n\n{}\n", arguments.latency_ms,
+  fmt::print("A message takes {:g} ms and a disk write {:g} ms.\n\n{}", arguments.latency_ms,
              arguments.sync_ms, text_of(rows));
-  fmt::print(
-      "never: not within 1500 round trips.  apart: honest nodes decided differently.\n"
-      "a core: what one core decides that does the work of all nodes; the one figure that changes from run "
-      "to run.\n");
   return 0;
 }
 
@@ -64,20 +59,21 @@ int run(Compared arguments) {
 
 Action define_compare(CLI::App& app) {
   const auto arguments = std::make_shared<Compared>();
-  app.add_option("PROTOCOL", arguments->names, "which ones; all that decide something without one");
+  app.add_option("PROTOCOL", arguments->names,
+                 "the protocols to compare; default: all but gossip and chains");
   app.add_option("--faults", arguments->terms.faults,
-                 "so many nodes may be faulty; each protocol gets the nodes that takes")
+                 "faulty nodes to survive; sets the size of each cluster")
       ->check(CLI::Range(1, 5))
       ->capture_default_str();
-  app.add_option("--nodes", arguments->terms.nodes, "so many for each protocol instead")
+  app.add_option("--nodes", arguments->terms.nodes, "use this size for every cluster")
       ->check(CLI::Range(2, 31));
-  app.add_option("--latency", arguments->latency_ms, "of a message, ms")
+  app.add_option("--latency", arguments->latency_ms, "the time a message takes, ms")
       ->check(CLI::Range(0.01, 1000.0))
       ->capture_default_str();
-  app.add_option("--sync", arguments->sync_ms, "of a disk, ms")
+  app.add_option("--sync", arguments->sync_ms, "the time a forced disk write takes, ms")
       ->check(CLI::Range(0.0, 1000.0))
       ->capture_default_str();
-  app.add_flag("--json", arguments->json, "as a JSON array");
+  app.add_flag("--json", arguments->json, "print a JSON array");
   return [arguments] { return run(*arguments); };
 }
 

@@ -5,13 +5,14 @@
 
 #include "core/codec.h"
 #include "lab/protocols.h"
+#include "lab/text.h"
 #include "lab/verbs/verbs.h"
 
 namespace quorate::lab {
 namespace {
 
 std::string_view title_of(std::string_view family) {
-  return family == "keyspaces" ? "logs that carry keyspaces, in the server and here" : family;
+  return family == "keyspaces" ? "replicated log" : family;
 }
 
 void print_text() {
@@ -19,10 +20,10 @@ void print_text() {
   for (const Entry& each : protocols()) {
     if (each.family != family) fmt::print("{}{}\n", family.empty() ? "" : "\n", title_of(each.family));
     family = each.family;
-    fmt::print("  {:17} {}\n", each.name, each.title);
-    fmt::print("  {:17} use it when {}\n", "", each.use_when);
-    fmt::print("  {:17} bears {}: {} nodes for f of them\n", "", each.faults, nodes_formula(each));
-    fmt::print("  {:17} {}\n", "", each.paper);
+    fmt::print("  {}: {}{}\n", each.name, each.title, in_server(each) ? " (in the server)" : "");
+    fmt::print("{}", wrapped("    use it when  ", each.use_when));
+    fmt::print("    survives     f {}, out of {}\n", each.faults, nodes_formula(each));
+    fmt::print("{}", wrapped("    paper        ", each.paper));
   }
 }
 
@@ -44,7 +45,7 @@ void print_json() {
 
 Action define_list(CLI::App& app) {
   const auto json = std::make_shared<bool>(false);
-  app.add_flag("--json", *json, "as a JSON array");
+  app.add_flag("--json", *json, "print a JSON array");
   return [json] {
     *json ? print_json() : print_text();
     return 0;

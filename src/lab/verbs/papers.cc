@@ -1,12 +1,14 @@
 // `quorate lab papers`.
 #include <algorithm>
 #include <charconv>
+#include <cmath>
 #include <memory>
 
 #include <fmt/format.h>
 
 #include "core/codec.h"
 #include "lab/papers/paper.h"
+#include "lab/text.h"
 #include "lab/verbs/verbs.h"
 
 namespace quorate::lab {
@@ -30,7 +32,8 @@ std::vector<const Paper*> chosen(const Arguments& arguments) {
   std::vector<const Paper*> out;
   for (const std::string& name : arguments.names) {
     const auto at = std::ranges::find(papers(), name, &Paper::name);
-    if (at == papers().end()) throw Refusal{"no result is called " + name + "; there are: " + known_papers()};
+    if (at == papers().end())
+      throw Refusal{"no experiment is called " + name + "; there are: " + known_papers()};
     out.push_back(&*at);
   }
   if (!out.empty()) return out;
@@ -66,27 +69,34 @@ Values values_of(const Paper& paper, const Arguments& arguments) {
   return values;
 }
 
+// So many significant digits, but no exponent for a large number.
+std::string digits(double value, int count) {
+  return value >= std::pow(10, count) - 1 ? fmt::format("{:.0f}", value)
+                                          : fmt::format("{:.{}g}", value, count);
+}
+
 std::string verdict(const Figure& figure) {
   if (figure.met()) return "";
-  return figure.why.empty() ? "MISSED" : "differs: " + figure.why;
+  return wrapped("    MISSED: ", figure.why.empty() ? "outside the tolerance" : figure.why);
 }
 
 std::string parameters(const Paper& paper, const Values& values) {
   std::string out;
   for (const Parameter& each : paper.parameters)
-    out += fmt::format("{}{}={:g}", out.empty() ? "" : " ", each.name, values[each.name]);
+    out += fmt::format("{}{}={}", out.empty() ? "" : " ", each.name, values[each.name]);
   return out;
 }
 
 void print_text(const Paper& paper, const Values& values, const std::vector<Figure>& figures) {
-  fmt::print("{}: {}\n  {}\n  set-up: {}\n  tolerance: {}\n  {}\n", paper.name, paper.title, paper.source,
-             paper.set_up, paper.tolerance, parameters(paper, values));
+  fmt::print("{}: {}\n{}{}{}{}\n", paper.name, paper.title, wrapped("  source     ", paper.source),
+             wrapped("  set-up     ", paper.set_up), wrapped("  tolerance  ", paper.tolerance),
+             wrapped("  --set      ", parameters(paper, values)));
   std::size_t width = 0;
   for (const Figure& each : figures) width = std::max(width, each.what.size());
   fmt::print("  {:{}}  {:>10}  {:>10}  {:>10}\n", "", width, "theirs", "ours", "tolerance");
   for (const Figure& each : figures) {
-    fmt::print("  {:{}}  {:>10.4g}  {:>10.4g}  {:>10.2g}  {}\n", each.what, width, each.theirs, each.ours,
-               each.tolerance, verdict(each));
+    fmt::print("  {:{}}  {:>10}  {:>10}  {:>10}\n{}", each.what, width, digits(each.theirs, 4),
+               digits(each.ours, 4), digits(each.tolerance, 2), verdict(each));
   }
   fmt::print("\n");
 }
@@ -106,9 +116,10 @@ std::string json_of(const Paper& paper, const std::vector<Figure>& figures) {
 
 int list() {
   for (const Paper& each : papers()) {
-    fmt::print("{:17} {}\n{:17} {}\n", each.name, each.title, "", each.source);
+    fmt::print("{}: {}\n{}", each.name, each.title, wrapped("  ", each.source));
     for (const Parameter& parameter : each.parameters)
-      fmt::print("{:17} --set {}={:g}  {}\n", "", parameter.name, parameter.usual, parameter.meaning);
+      fmt::print("  --set {:18} {}\n", fmt::format("{}={}", parameter.name, parameter.usual),
+                 parameter.meaning);
   }
   return 0;
 }
@@ -117,7 +128,7 @@ int run(const Arguments& arguments) {
   if (arguments.list) return list();
   const std::vector<const Paper*> all = chosen(arguments);
   if (!arguments.given.empty() && arguments.names.size() != 1)
-    throw Refusal{"--set wants one result, whose parameter it is"};
+    throw Refusal{"--set needs exactly one experiment, as in: papers elections --set timeout=100"};
   bool missed = false;
   std::string json;
   for (const Paper* paper : all) {
@@ -139,12 +150,13 @@ int run(const Arguments& arguments) {
 
 Action define_papers(CLI::App& app) {
   const auto arguments = std::make_shared<Arguments>();
-  app.add_option("NAME", arguments->names, "which results; all without one");
-  app.add_flag("--list", arguments->list, "what results there are, with their parameters");
-  app.add_flag("--quick", arguments->quick, "with fewer trials: all of them take some seconds");
-  app.add_option("--set", arguments->given, "a parameter of the result, as in trials=100")
+  app.add_option("NAME", arguments->names, "the experiments to run; default: all");
+  app.add_flag("--list", arguments->list, "list the experiments and their parameters");
+  app.add_flag("--quick", arguments->quick, "run fewer trials, so that all experiments take seconds");
+  app.add_option("--set", arguments->given,
+                 "change a parameter, as in trials=100; the published figures stay")
       ->allow_extra_args(false);
-  app.add_flag("--json", arguments->json, "as a JSON array");
+  app.add_flag("--json", arguments->json, "print a JSON array");
   return [arguments] { return run(*arguments); };
 }
 

@@ -5,6 +5,7 @@
 
 #include "lab/scenarios.h"
 #include "lab/stage.h"
+#include "lab/text.h"
 #include "lab/verbs/verbs.h"
 
 namespace quorate::lab {
@@ -17,9 +18,21 @@ struct RunAsked {
 };
 
 int list_scenarios() {
-  for (const Scenario& each : scenarios()) fmt::print("{}\n    {}\n", each.name, first_sentence(each.text));
-  fmt::print("\nor any protocol of quorate lab list, or a file of your own\n");
+  for (const Scenario& each : scenarios())
+    fmt::print("{}\n{}", each.name, wrapped("    ", first_sentence(each.text)));
+  fmt::print("\nYou can also run any protocol of quorate lab list, or a file of your own.\n");
   return 0;
+}
+
+// A certificate or a chain of blocks would fill the screen. The page of `lab show` has the whole text.
+void fit_terminal(sim::Happening& row) {
+  constexpr std::size_t longest = 110;
+  if (row.kind == sim::Happening::Kind::chapter) {
+    row.text = wrapped("", row.text);
+    row.text.pop_back();
+  } else if (row.text.size() > longest) {
+    row.text = row.text.substr(0, row.text.rfind(' ', longest)) + " ...";
+  }
 }
 
 int draw_run(const RunAsked& asked) {
@@ -30,7 +43,11 @@ int draw_run(const RunAsked& asked) {
     fmt::print("{}", commands_of(wanted.text));
     return 0;
   }
-  fmt::print("{}", sim::draw(play(wanted), asked.diagram));
+  sim::Story story = play(wanted);
+  for (sim::Happening& each : story.happenings) {
+    if (asked.diagram == "lanes") fit_terminal(each);
+  }
+  fmt::print("{}", sim::draw(story, asked.diagram));
   return 0;
 }
 
@@ -40,10 +57,10 @@ Action define_run(CLI::App& app) {
   const auto asked = std::make_shared<RunAsked>();
   app.add_option("WHAT", asked->what,
                  "a scenario, a protocol, or a file; without it, all scenarios are listed");
-  app.add_option("--diagram", asked->diagram, "how it is drawn: lanes, or mermaid for documents")
+  app.add_option("--diagram", asked->diagram, "lanes for a terminal, or mermaid for documents")
       ->capture_default_str()
       ->check(CLI::IsMember({"lanes", "mermaid"}));
-  app.add_flag("--commands", asked->commands, "print the scenario instead, to begin one of your own with");
+  app.add_flag("--commands", asked->commands, "print the scenario's text instead, as a start for your own");
   return [asked] { return draw_run(*asked); };
 }
 

@@ -27,7 +27,7 @@ int write_page(const ShowAsked& asked) {
   const auto film = film_of(wanted.text);
   if (!film)
     throw Refusal{asked.run +
-                  " is no trace of the simulator: quorate sim --replay SEED --trace FILE writes one"};
+                  " is not a trace of the simulator: quorate sim --replay SEED --trace FILE writes one"};
   const std::string out = asked.out.empty() ? wanted.name + ".html" : asked.out;
   std::ofstream file(out, std::ios::binary);
   file << page_of(*film);
@@ -42,10 +42,9 @@ int write_page(const ShowAsked& asked) {
 Action define_show(CLI::App& app) {
   const auto asked = std::make_shared<ShowAsked>();
   app.add_option("RUN", asked->run,
-                 "what quorate sim --replay SEED --trace wrote; or a scenario or a protocol, as for run")
+                 "a scenario, a protocol, or the FILE of quorate sim --replay SEED --trace FILE")
       ->required();
-  app.add_option("-o,--out", asked->out,
-                 "the page, one HTML file; otherwise named after the run, in this folder");
+  app.add_option("-o,--out", asked->out, "the HTML file to write; default: RUN.html in this folder");
   return [asked] { return write_page(*asked); };
 }
 

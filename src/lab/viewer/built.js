@@ -190,7 +190,7 @@
       this.hidden = hidden2;
       this.choose = choose2;
       const options = [
-        ["all", "All that happens"],
+        ["all", "All events"],
         ["milestones", "Milestones"],
         ["clients", "Clients"],
         ...[...player2.run.nodes.keys()].sort((a, b) => a - b).map((id) => [String(id), `Node n${id}`])
@@ -226,7 +226,7 @@
       const first = Math.max(0, present - around);
       const some = this.all.slice(first, present + around);
       this.rows.replaceChildren(
-        ...some.length === 0 ? [html("li", { class: "soft" }, "Nothing like this happens.")] : [],
+        ...some.length === 0 ? [html("li", { class: "soft" }, "No event matches.")] : [],
         ...some.map((each, i) => this.row(each, first + i === present))
       );
       const row = this.rows.querySelector(".present");
@@ -291,10 +291,10 @@
         html(
           "span",
           { class: "steps" },
-          button("previous", "To the milestone before (Shift+Left)", () => this.leap(-1)),
+          button("previous", "To the previous milestone (Shift+Left)", () => this.leap(-1)),
           button("back", "One step back (Left)", step(-1)),
           this.play,
-          button("forward", "One step on (Right)", step(1)),
+          button("forward", "One step forward (Right)", step(1)),
           button("next", "To the next milestone (Shift+Right)", () => this.leap(1))
         ),
         this.time,
@@ -353,7 +353,7 @@
     ["reply", "a reply"],
     ["leads", "leads"],
     ["down", "down"],
-    ["cut", "carries nothing"],
+    ["cut", "link cut"],
     ["applied", "applied"],
     ["durable", "on disk"],
     ["writing", "not yet on disk"]

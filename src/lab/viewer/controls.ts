@@ -38,10 +38,10 @@ export class Controls {
       html(
         'span',
         { class: 'steps' },
-        button('previous', 'To the milestone before (Shift+Left)', () => this.leap(-1)),
+        button('previous', 'To the previous milestone (Shift+Left)', () => this.leap(-1)),
         button('back', 'One step back (Left)', step(-1)),
         this.play,
-        button('forward', 'One step on (Right)', step(1)),
+        button('forward', 'One step forward (Right)', step(1)),
         button('next', 'To the next milestone (Shift+Right)', () => this.leap(1)),
       ),
       this.time,

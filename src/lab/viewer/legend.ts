@@ -5,7 +5,7 @@ const signs = [
   ['reply', 'a reply'],
   ['leads', 'leads'],
   ['down', 'down'],
-  ['cut', 'carries nothing'],
+  ['cut', 'link cut'],
   ['applied', 'applied'],
   ['durable', 'on disk'],
   ['writing', 'not yet on disk'],

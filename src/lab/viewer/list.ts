@@ -24,7 +24,7 @@ export class List {
     private readonly choose: (node: number) => void,
   ) {
     const options = [
-      ['all', 'All that happens'],
+      ['all', 'All events'],
       ['milestones', 'Milestones'],
       ['clients', 'Clients'],
       ...[...player.run.nodes.keys()].sort((a, b) => a - b).map((id) => [String(id), `Node n${id}`]),
@@ -53,7 +53,7 @@ export class List {
     const first = Math.max(0, present - around);
     const some = this.all.slice(first, present + around);
     this.rows.replaceChildren(
-      ...(some.length === 0 ? [html('li', { class: 'soft' }, 'Nothing like this happens.')] : []),
+      ...(some.length === 0 ? [html('li', { class: 'soft' }, 'No event matches.')] : []),
       ...some.map((each, i) => this.row(each, first + i === present)),
     );
     const row = this.rows.querySelector<HTMLElement>('.present');

@@ -8,7 +8,7 @@ namespace quorate::sim {
 
 const Standalone& standalone_called(const std::string& name) {
   const Standalone* found = registry::find_standalone(name);
-  if (found == nullptr) throw Usage{"no protocol is called " + name + "; quorate version lists them"};
+  if (found == nullptr) throw Usage{"no protocol is called " + name + "; quorate lab list shows them"};
   return *found;
 }
 

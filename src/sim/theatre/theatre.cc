@@ -1,16 +1,42 @@
 #include "sim/theatre/theatre.h"
 
 #include <charconv>
+#include <sstream>
 
 #include <fmt/ranges.h>
 
 namespace quorate::sim {
 
+Words words_of(const std::string& line) {
+  Words words;
+  const auto of_nodes = [](const std::string& text) {
+    return text.find_first_not_of("0123456789,->|") == std::string::npos;
+  };
+  std::istringstream split(line);
+  for (std::string next; split >> next && next != "#";) {
+    if (words.empty() || !of_nodes(next)) {
+      words.push_back(next);
+      continue;
+    }
+    const std::string last = words.back();
+    if (of_nodes(last) &&
+        (last.ends_with(',') || last.ends_with("->") || next.starts_with(',') || next.starts_with("->"))) {
+      next.insert(0, last);
+      words.pop_back();
+    }
+    while (!next.empty()) {
+      words.push_back(next.substr(0, std::max<std::size_t>(next.find('|'), 1)));
+      next.erase(0, words.back().size());
+    }
+  }
+  return words;
+}
+
 std::uint64_t number(std::string_view text) {
   std::uint64_t value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   if (error != std::errc() || end != text.data() + text.size())
-    throw Usage{fmt::format("'{}' is no number", text)};
+    throw Usage{fmt::format("'{}' is not a number", text)};
   return value;
 }
 
@@ -31,12 +57,13 @@ std::vector<NodeId> node_list(std::string_view text) {
 }
 
 Duration duration(std::string_view text) {
-  if (!text.ends_with("ms")) throw Usage{"a duration is written 300ms"};
+  if (!text.ends_with('s')) throw Usage{"a duration is written 300ms or 2s"};
+  if (!text.ends_with("ms")) return std::chrono::seconds(number(text.substr(0, text.size() - 1)));
   return std::chrono::milliseconds(number(text.substr(0, text.size() - 2)));
 }
 
 const std::string& word(const Words& words, std::size_t at) {
-  if (at >= words.size()) throw Usage{words[0] + " wants more"};
+  if (at >= words.size()) throw Usage{words[0] + " needs another argument"};
   return words[at];
 }
 

@@ -85,6 +85,9 @@ class Theatre {
   std::vector<Happening> happenings_;
 };
 
+// Splits a line, up to a lone "#". Spaces do not matter within "1,2 | 3" and "1->2".
+[[nodiscard]] Words words_of(const std::string& line);
+
 [[nodiscard]] std::unique_ptr<Theatre> make_log_theatre(const Words& words);        // protocol NAME
 [[nodiscard]] std::unique_ptr<Theatre> make_agreement_theatre(const Words& words);  // agreement NAME [OPTION]
 [[nodiscard]] std::unique_ptr<Theatre> make_commit_theatre(const Words& words);     // commit NAME [OPTION]
@@ -329,7 +332,7 @@ class Staged : public Theatre {
       for (const Link& on : links) any = deliver_one(on) || any;
       if (!any) return;
     }
-    throw Usage{"still talking after 100 rounds"};
+    throw Usage{"the nodes still send messages after 100 rounds"};
   }
 
   void heal() {
@@ -358,7 +361,7 @@ class Staged : public Theatre {
         ++group;
         continue;
       }
-      for (const NodeId id : node_list(words[i])) groups_[id] = group;
+      for (const NodeId id : node_list(words[i])) groups_[actor(to_string(id)).id] = group;
     }
     trace_links();
     for (auto& [on, queue] : wire_) {
@@ -387,7 +390,7 @@ class Staged : public Theatre {
     crashed(a);
   }
   void restart(Actor& a) {
-    if (a.protocol) throw Usage{"it is up"};
+    if (a.protocol) throw Usage{"that node is running; crash it first"};
     say(a.id, "restarts");
     start(a);
   }
