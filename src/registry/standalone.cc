@@ -17,10 +17,13 @@
 #include "commit/two_phase/two_phase.h"
 #include "gossip/epidemic/epidemic.h"
 #include "gossip/swim/swim.h"
+#include "registry/auditors.h"
 #include "registry/copies.h"
 #include "registry/detectors.h"
+#include "replog/hotstuff/auditor.h"
 #include "replog/hotstuff/hotstuff.h"
 #include "replog/hotstuff/liar.h"
+#include "replog/pbft/auditor.h"
 #include "replog/pbft/liar.h"
 #include "replog/pbft/pbft.h"
 
@@ -177,8 +180,8 @@ std::span<const Standalone> standalone() {
        .make = pbft::make_pbft,
        .make_traitor = pbft::make_liar,
        .options = {{"interval", "slots between two checkpoints", "4"},
-                   {"window", "slots that may be under way behind a stable one", "16"},
-                   {"state_interval", "slots between two states that are kept for others", "16"},
+                   {"window", "slots that may be under way behind a stable one", "8"},
+                   {"state_interval", "slots between two states that are kept for others", "8"},
                    {"runs", "runs of slots under way at once", "2"},
                    {"values", "slots of a run", "3"}}},
       {.name = "hotstuff",
@@ -222,6 +225,13 @@ std::unique_ptr<agreement::Protocol> copy_of(const Standalone& protocol, const a
 std::unique_ptr<atomic_commit::Protocol> copy_of(const Standalone& protocol,
                                                  const atomic_commit::Protocol& running) {
   return protocol.name == "two_phase" ? copy_as<two_phase::TwoPhase>(running) : nullptr;
+}
+
+std::unique_ptr<byzantine_log::Auditor> auditor_of(const Standalone& protocol,
+                                                   const byzantine_log::Settings& settings,
+                                                   std::size_t traitors) {
+  if (protocol.name == "pbft") return pbft::make_auditor(settings, traitors);
+  return protocol.name == "hotstuff" ? hotstuff::make_auditor(settings, traitors) : nullptr;
 }
 
 std::string compare_detectors(std::uint64_t seed) { return detector::table(seed); }

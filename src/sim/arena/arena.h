@@ -53,6 +53,10 @@ class Play {
   // All that must happen has. Asked after each step behind the healing: it should cost little.
   [[nodiscard]] virtual bool done(const Arena<D>& arena) const = 0;
   virtual void judge(Arena<D>& /*arena*/) {}  // at the end
+  // Sees each message that leaves a node. False: it is lost.
+  virtual bool carries(Arena<D>& /*arena*/, std::uint32_t /*from*/, const Send<Bytes>& /*send*/) {
+    return true;
+  }
   // Whether `from` knows where to find `to`. `answers`: `to` has just written to it.
   [[nodiscard]] virtual bool reaches(std::uint32_t /*from*/, std::uint32_t /*to*/, bool /*answers*/) const {
     return true;
@@ -117,6 +121,7 @@ class Arena {
     die(node);
     nodes_[node].gone = true;
   }
+  void send_as(std::uint32_t node, const Send<Bytes>& send) { post(node, send); }  // it must be up
   void spare(std::uint32_t node) { links_.spare(node); }  // traitors have lines of their own
   void fail(std::string property, std::string what) {
     if (!outcome_.ok()) return;
@@ -314,6 +319,7 @@ class Arena {
     if (to >= nodes_.size()) return;  // a stranger
     auto fate = travel(from, static_cast<std::uint32_t>(to), send.message);
     if (!play_->reaches(from, static_cast<std::uint32_t>(to), to == asker_)) fate.count = 0;
+    if (!play_->carries(*this, from, send)) fate.count = 0;
     if (trace_ != nullptr) {
       std::string arrives = "[";
       for (std::uint32_t i = 0; i < fate.count; ++i)

@@ -1,6 +1,7 @@
 // Logs among nodes that lie. Members are asked for commands and reads, keep states, and bring them to each
 // other. Judged: all honest ones execute the same, in the same order, nothing that nobody asked for and
-// nothing twice; reads are fresh; and in the end everybody has everything.
+// nothing twice; reads are fresh; and in the end everybody has everything. An auditor checks the messages
+// too.
 #include "core/byzantine_log.h"
 
 #include <algorithm>
@@ -10,6 +11,8 @@
 
 #include <fmt/format.h>
 
+#include "core/lockstep.h"
+#include "registry/auditors.h"
 #include "sim/arena/arena.h"
 #include "sim/arena/keys.h"
 #include "sim/arena/run.h"
@@ -21,10 +24,35 @@ namespace {
 namespace rl = byzantine_log;
 using LogArena = Arena<rl::Protocol>;
 
+// The kind of run that a seed draws. Most runs are short: many beginnings find more than a few long runs.
+struct LogRun {
+  int commands = 40;
+  int round_trips = 300;  // for so long things go wrong
+  bool learner = false;   // the last node is one, if the cluster can spare its vote
+  bool hasty = false;     // time-outs are too short for the network until they have doubled
+  bool replays = false;   // traitors pass on the messages of another keyspace or generation
+  double censored = 0;    // the share of the kinds of message that a node does not get for a while
+  double ambushes = 0;    // the chance that a node restarts right after it sent a message
+
+  static LogRun of(const Setup& setup) {
+    LogRun run;
+    if (setup.harms.empty()) return run;
+    Rng rng(~setup.seed);
+    if (rng.chance(0.95)) run = {.commands = 10, .round_trips = 70};
+    if (rng.chance(0.002)) run = {.commands = 5, .round_trips = 5, .hasty = true};
+    run.learner = rng.chance(0.3) && setup.nodes % 3 != 1;
+    run.replays = rng.chance(0.1);
+    if (rng.chance(0.5) && setup.harms.has(Harm::loss)) run.censored = 0.25;
+    if (rng.chance(0.4) && setup.harms.has(Harm::crash)) run.ambushes = 0.02;
+    return run;
+  }
+};
+
 class LogPlay final : public Play<rl::Protocol> {
  public:
-  explicit LogPlay(const Standalone& protocol)
-      : protocol_(&protocol),
+  LogPlay(const Standalone& protocol, LogRun run)
+      : run_(run),
+        protocol_(&protocol),
         make_(&std::get<rl::Factory>(protocol.make)),
         make_traitor_(std::get_if<rl::Factory>(&protocol.make_traitor)) {}
 
@@ -34,13 +62,7 @@ class LogPlay final : public Play<rl::Protocol> {
     of.applied = {};
     of.state.clear();
     if (recovered.snapshot) take_over(of, *recovered.snapshot);
-    rl::Settings settings;
-    settings.self = NodeId(node + 1);
-    settings.initial = members_;
-    settings.round_trip = arena.setup().round_trip;
-    settings.keep_entries = keep_;
-    settings.options = options_;
-    settings.keys = keys_.of(node);
+    const rl::Settings settings = settings_of(arena, node);
     if (!of.traitor) return (*make_)(settings, std::move(recovered));
     const auto face = [this, settings] {
       return bends_ ? (*make_traitor_)(settings, {}) : (*make_)(settings, {});
@@ -56,12 +78,12 @@ class LogPlay final : public Play<rl::Protocol> {
   }
 
   void begin(LogArena& arena) override {
-    constexpr int commands = 40;
-    constexpr int reads = 8;
-    for (int i = 0; i < commands + reads; ++i) {
+    if (run_.replays) replay_another_log(arena);
+    const int reads = run_.commands / 5;
+    for (int i = 0; i < run_.commands + reads; ++i) {
       later(arena, arena.rng().between(Duration(0), arena.setup().troubled), [this, &arena, i] {
         const auto at = static_cast<std::uint32_t>(arena.rng().below(arena.size()));
-        i < commands ? command(arena, at) : read(arena, at);
+        i < run_.commands ? command(arena, at) : read(arena, at);
       });
     }
   }
@@ -79,6 +101,20 @@ class LogPlay final : public Play<rl::Protocol> {
   void called(LogArena& /*arena*/, std::uint64_t number) override {
     const auto act = std::exchange(acts_[number], nullptr);
     act();
+  }
+
+  bool carries(LogArena& arena, std::uint32_t from, const Send<Bytes>& send) override {
+    if (send.message.empty()) return true;
+    if (from != last_said_.first || send.message != last_said_.second) {  // once for a broadcast
+      last_said_ = {from, send.message};
+      said(arena, from, send.message);
+    }
+    if (run_.censored == 0 || !arena.troubled()) return true;
+    // Random loss seldom stops one phase at some nodes for a whole view. The first byte tells the phase.
+    const auto period = static_cast<std::uint64_t>(arena.now() / (arena.setup().round_trip * 25));
+    const std::uint64_t kind = static_cast<unsigned char>(*send.message.data());
+    return !Rng((arena.setup().seed << 24U) + (period << 16U) + (kind << 8U) + send.to.value)
+                .chance(run_.censored);
   }
 
   // What it was asked for and nobody executed may be lost with it.
@@ -104,7 +140,7 @@ class LogPlay final : public Play<rl::Protocol> {
     } else if (const auto* send = std::get_if<rl::SendSnapshot>(&event)) {
       bring(arena, node, *send);
     } else if (const auto* restore = std::get_if<rl::Restore>(&event)) {
-      if (!nodes_[node].traitor) take_over(nodes_[node], restore->meta);
+      if (!nodes_[node].traitor) restored(arena, node, restore->meta);
       ++arena.outcome().figures["states_brought"];
     } else if (const auto* halt = std::get_if<rl::Halt>(&event)) {
       if (!nodes_[node].traitor) arena.fail("halt", fmt::format("node {}: {}", node + 1, halt->reason));
@@ -132,6 +168,7 @@ class LogPlay final : public Play<rl::Protocol> {
     Index applied;
     std::vector<std::string> state;        // the commands that it executed
     std::map<Index, SnapshotMeta> kept;    // states for others; the digest is the state
+    std::set<Index> received;              // states that honest nodes brought
     std::map<std::uint64_t, Index> reads;  // without an answer, and from where on they are fresh
   };
 
@@ -146,15 +183,67 @@ class LogPlay final : public Play<rl::Protocol> {
     }
     two_faced_ = arena.rng().chance(0.5);
     bends_ = !two_faced_ || arena.rng().chance(0.5);
-    keep_ = arena.rng().between(1, 100);
+    keep_ = arena.rng().between(1, static_cast<std::uint64_t>(run_.commands));
     options_ = arena.setup().options;
     if (arena.rng().chance(0.8)) {
       for (const auto& option : protocol_->options) {
         if (!option.small.empty()) options_.try_emplace(std::string(option.name), option.small);
       }
     }
-    if (protocol_->signs) keys_ = Keys(arena.setup().seed, traitors());
+    // A run with real signatures takes as long as a hundred others. Keys are real for multiples of 8.
+    const std::uint64_t seed = arena.setup().seed;
+    if (protocol_->signs) keys_ = Keys(seed % 2048 == 8 ? seed : (seed * 64) + 1, traitors());
+    if (run_.learner && !nodes_.back().traitor) members_.members.back().role = Role::learner;
+    const std::uint32_t borne = most_faulty(*protocol_, arena.size());
+    if (borne != 0 && arena.setup().traitors <= borne)
+      auditor_ = registry::auditor_of(*protocol_, settings_of(arena, 0), arena.setup().traitors);
   }
+  [[nodiscard]] rl::Settings settings_of(const LogArena& arena, std::uint32_t node) const {
+    rl::Settings settings;
+    settings.self = NodeId(node + 1);
+    settings.initial = members_;
+    settings.round_trip = arena.setup().round_trip;
+    if (run_.hasty) settings.election_timeout = settings.heartbeat = settings.round_trip / 16;
+    if (run_.commands < LogRun().commands && arena.setup().seed % 4 == 0)
+      settings.max_batch_bytes = 64;  // one value fills a message
+    settings.keep_entries = keep_;
+    settings.options = options_;
+    settings.keys = keys_.of(node);
+    return settings;
+  }
+
+  void said(LogArena& arena, std::uint32_t node, const Bytes& message) {
+    const bool honest = !nodes_[node].traitor;
+    if (auditor_ != nullptr) blame(arena, node, auditor_->said(NodeId(node + 1), honest, message));
+    if (!honest || run_.ambushes == 0 || !arena.troubled() || !arena.rng().chance(run_.ambushes)) return;
+    later(arena, Duration(0), [&arena, node] {
+      if (arena.up(node) && !arena.gone(node)) arena.crash(node, arena.setup().round_trip / 10);
+    });
+  }
+  static void blame(LogArena& arena, std::uint32_t node, const std::string& what) {
+    if (!what.empty()) arena.fail("audit", fmt::format("node {} {}", node + 1, what));
+  }
+
+  // The same members, with the same keys, order a command elsewhere. A traitor sends their messages here.
+  void replay_another_log(LogArena& arena) {
+    const auto traitor =
+        static_cast<std::uint32_t>(std::ranges::find(nodes_, true, &Node::traitor) - nodes_.begin());
+    if (traitor == nodes_.size()) return;
+    rl::Lockstep other({.carries = [&](NodeId /*from*/, const Send<Bytes>& send) {
+      if (!nodes_[send.to.value - 1].traitor) arena.send_as(traitor, send);
+      return true;
+    }});
+    Recovered beginning;
+    if (arena.rng().chance(0.5)) beginning.snapshot = {Index(1), Epoch(1), members_, {}};
+    for (std::uint32_t node = 0; node < arena.size(); ++node) {
+      rl::Settings settings = settings_of(arena, node);
+      if (!beginning.snapshot) settings.domain = Bytes::literal("another keyspace");
+      other.add((*make_)(settings, beginning));
+    }
+    other.propose(NodeId(traitor == 0 ? 2 : 1), "a command of another log");
+    other.run();
+  }
+
   [[nodiscard]] std::vector<bool> traitors() const {
     std::vector<bool> out;
     for (const Node& node : nodes_) out.push_back(node.traitor);
@@ -168,13 +257,13 @@ class LogPlay final : public Play<rl::Protocol> {
   }
 
   void command(LogArena& arena, std::uint32_t node) {
-    if (!arena.up(node)) return;
+    if (!arena.up(node) || !members_.votes(NodeId(node + 1))) return;
     const std::string text = fmt::format("{} {}", nodes_[node].traitor ? "lie" : "command", ++asked_);
     if (!nodes_[node].traitor) waiting_[asked_] = node;
     arena.ask(node, rl::Propose{asked_, {Bytes::copy(text)}});
   }
   void read(LogArena& arena, std::uint32_t node) {
-    if (!arena.up(node) || nodes_[node].traitor) return;
+    if (!arena.up(node) || nodes_[node].traitor || !members_.votes(NodeId(node + 1))) return;
     nodes_[node].reads[++asked_] = last();
     arena.ask(node, rl::ReadBarrier{asked_});
   }
@@ -198,6 +287,7 @@ class LogPlay final : public Play<rl::Protocol> {
       const auto [known, first] = log_.try_emplace(entry.index, entry);
       if (known->second != entry)
         return arena.fail("agreement", fmt::format("two entries are executed at {}", entry.index.value));
+      if (first && auditor_ != nullptr) blame(arena, node, auditor_->executed(entry));
       if (entry.kind != EntryKind::payload) continue;
       const std::string text = entry.payload.str();
       of.state.push_back(text);
@@ -216,6 +306,11 @@ class LogPlay final : public Play<rl::Protocol> {
           });
   }
 
+  void restored(LogArena& arena, std::uint32_t node, const SnapshotMeta& meta) {
+    if (!nodes_[node].received.contains(meta.index))
+      arena.fail("state", fmt::format("node {} takes a state that a traitor made up", node + 1));
+    take_over(nodes_[node], meta);
+  }
   static void take_over(Node& node, const SnapshotMeta& meta) {
     node.applied = meta.index;
     node.state = codec::decode<std::vector<std::string>>(meta.digest).value_or(std::vector<std::string>());
@@ -225,25 +320,28 @@ class LogPlay final : public Play<rl::Protocol> {
   void bring(LogArena& arena, std::uint32_t from, const rl::SendSnapshot& send) {
     const auto kept = nodes_[from].kept.find(send.index);
     const bool there = nodes_[from].traitor || kept != nodes_[from].kept.end();
-    SnapshotMeta meta{send.index, send.epoch, members_,
-                      codec::encode(std::vector<std::string>{"lie of a state"})};
+    SnapshotMeta meta{send.index, send.epoch, members_, Bytes::literal("invented")};
     if (there && !nodes_[from].traitor) meta = kept->second;
     const auto to = static_cast<std::uint32_t>(send.to.value - 1);
     later(arena, arena.setup().round_trip * 2,
           [this, &arena, from, to, send, meta, there, lives = std::pair(nodes_[from].life, nodes_[to].life)] {
             const bool arrives = there && arena.up(to) && nodes_[to].life == lives.second;
+            if (arrives && !nodes_[from].traitor) nodes_[to].received.insert(meta.index);
             if (arrives) arena.ask(to, rl::SnapshotReceived{NodeId(from + 1), send.epoch, meta});
             if (arena.up(from) && nodes_[from].life == lives.first)
               arena.ask(from, rl::SnapshotDelivered{send.to, send.index, arrives});
           });
   }
 
+  LogRun run_;
   const Standalone* protocol_;
   const rl::Factory* make_;
   const rl::Factory* make_traitor_;
   Membership members_;
   std::vector<Node> nodes_;
   Keys keys_;
+  std::unique_ptr<rl::Auditor> auditor_;
+  std::pair<std::uint32_t, Bytes> last_said_;
   bool two_faced_ = false;  // the traitors
   bool bends_ = false;      // and they are of the protocol's own kind
   std::size_t keep_ = 0;
@@ -259,9 +357,10 @@ class LogPlay final : public Play<rl::Protocol> {
 }  // namespace
 
 Outcome run_byzantine_log(const Standalone& protocol, const Setup& setup, Trace* trace) {
+  const LogRun run = LogRun::of(setup);
   Setup own = setup;
-  if (own.troubled == Duration(0)) own.troubled = setup.round_trip * 300;
-  LogPlay play(protocol);
+  if (own.troubled == Duration(0)) own.troubled = setup.round_trip * run.round_trips;
+  LogPlay play(protocol, run);
   return LogArena(own, play, trace).run();
 }
 

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/byzantine_log.h"
+#include "core/lockstep.h"
 #include "sim/arena/keys.h"
 #include "sim/arena/run.h"
 
@@ -14,95 +14,59 @@ namespace {
 
 namespace rl = byzantine_log;
 
-class Lockstep {
+class CountedKeys final : public Keyring {
  public:
-  Lockstep(const Standalone& protocol, std::uint32_t nodes)
-      : faults_(most_faulty(protocol, nodes)), nodes_(nodes) {
+  CountedKeys(std::shared_ptr<const Keyring> keys, Costs& costs) : keys_(std::move(keys)), costs_(&costs) {}
+  std::vector<NodeId> held() const override { return keys_->held(); }
+  Bytes sign(NodeId as, std::string_view text) const override {
+    ++costs_->signatures;
+    return keys_->sign(as, text);
+  }
+  bool verify(NodeId by, std::string_view text, const Bytes& signature) const override {
+    ++costs_->verifications;
+    return keys_->verify(by, text, signature);
+  }
+
+ private:
+  std::shared_ptr<const Keyring> keys_;
+  Costs* costs_;
+};
+
+class Meter {
+ public:
+  Meter(const Standalone& protocol, std::uint32_t nodes)
+      : faults_(most_faulty(protocol, nodes)),
+        client_(nodes),
+        cluster_({[this](NodeId from, const Send<Bytes>& send) {
+                    count(cluster_.replica(from).explain(send.message));
+                    return true;
+                  },
+                  [this](NodeId /*at*/, const rl::Event& event) { happened(event); }}) {
     const Keys keys(1, std::vector<bool>(nodes));
     rl::Settings settings;
     for (std::uint32_t i = 0; i < nodes; ++i)
       settings.initial.members.push_back({NodeId(i + 1), Role::voter, {}});
-    heartbeat_ = settings.heartbeat;
     for (std::uint32_t i = 0; i < nodes; ++i) {
       settings.self = NodeId(i + 1);
-      settings.keys = keys.of(i);
-      nodes_[i].protocol = std::get<rl::Factory>(protocol.make)(settings, {});
-      Env env{now_, rng_};
-      nodes_[i].protocol->start(env);
-      settle(i);
-    }
-    run();
-  }
-
-  void stop_leader() { nodes_[nodes_.back().leader.value - 1].protocol.reset(); }
-
-  // By the last node, which leads none of the first views.
-  void command() {
-    costs_ = {};
-    step(nodes_.size() - 1, Ask<rl::Request>{rl::Propose{1, {Bytes::literal("command")}}});
-  }
-
-  // Until nothing is on its way any more.
-  void run() {
-    for (step_ = 0; !sent_.empty();) {
-      ++step_;
-      for (auto& [from, send] : std::exchange(sent_, {})) {
-        const std::size_t to = send.to.value - 1;
-        if (nodes_[to].protocol != nullptr) step(to, Receive<Bytes>{from, std::move(send.message)});
-      }
+      settings.keys = std::make_shared<CountedKeys>(keys.of(i), costs_);
+      cluster_.add(std::get<rl::Factory>(protocol.make)(settings, {}));
     }
   }
 
-  // Time passes until somebody gives up the leader: from then on it counts.
-  void wait() {
-    while (costs_.delays == 0) {
-      costs_ = {};
-      now_ += heartbeat_;
-      for (std::size_t i = 0; i < nodes_.size(); ++i) {
-        if (nodes_[i].protocol != nullptr) step(i, TimerFired{nodes_[i].timer});
-      }
-      run();
-    }
+  rl::Lockstep& cluster() { return cluster_; }
+  void command() { cluster_.propose(client_, "command"); }
+  // The costs since they were last taken, once nothing is on its way.
+  Costs take() {
+    cluster_.run();
+    return std::exchange(costs_, {});
   }
-
-  [[nodiscard]] const Costs& costs() const { return costs_; }
+  Costs wait(int heartbeats) {
+    for (int i = 0; i < heartbeats; ++i) cluster_.tick(rl::Settings().heartbeat);
+    return take();
+  }
 
  private:
-  struct Node {
-    std::unique_ptr<rl::Protocol> protocol;
-    TimerId timer;
-    NodeId leader;
-  };
-
-  void step(std::size_t node, rl::Protocol::In input) {
-    Env env{now_, rng_};
-    nodes_[node].protocol->step(env, std::move(input));
-    settle(node);
-  }
-
-  // Disks take no time.
-  void settle(std::size_t number) {
-    Node& node = nodes_[number];
-    Env env{now_, rng_};
-    for (auto effects = node.protocol->take(); !effects.empty(); effects = node.protocol->take()) {
-      Ticket written;
-      for (auto& effect : effects) {
-        if (auto* send = std::get_if<Send<Bytes>>(&effect)) {
-          count(node.protocol->explain(send->message));
-          sent_.emplace_back(NodeId(number + 1), std::move(*send));
-        } else if (const auto* persist = std::get_if<Persist>(&effect)) {
-          written = persist->ticket;
-        } else if (const auto* set = std::get_if<SetTimer>(&effect)) {
-          node.timer = set->id;
-        } else if (const auto* emit = std::get_if<Emit<rl::Event>>(&effect)) {
-          happened(node, emit->event);
-        }
-      }
-      if (!written.none()) node.protocol->step(env, Persisted{written});
-    }
-  }
-
-  // Requests are the client's, and who only tells where he is serves no command.
+  // The papers count neither the client's requests nor status messages.
   void count(const std::string& message) {
     constexpr std::string_view before = "{\"type\":\"";
     const std::string kind = message.substr(before.size(), message.find('"', before.size()) - before.size());
@@ -111,22 +75,18 @@ class Lockstep {
     ++costs_.of_kind[kind];
   }
 
-  void happened(Node& node, const rl::Event& event) {
-    if (const auto* changed = std::get_if<rl::LeaderChanged>(&event)) node.leader = changed->leader;
+  void happened(const rl::Event& event) {
     const auto* committed = std::get_if<rl::Committed>(&event);
     if (committed == nullptr) return;
     answers_ +=
         static_cast<std::size_t>(std::ranges::count(committed->entries, EntryKind::payload, &Entry::kind));
-    if (answers_ > faults_ && costs_.delays == 0) costs_.delays = step_ + 1;  // and the answer's own
+    if (answers_ > faults_ && costs_.delays == 0)
+      costs_.delays = cluster_.steps() + 1;  // and the answer's own
   }
 
   std::size_t faults_;
-  std::vector<Node> nodes_;
-  std::vector<std::pair<NodeId, Send<Bytes>>> sent_;
-  Instant now_{1h};
-  Duration heartbeat_{};
-  Rng rng_{1};
-  std::uint64_t step_ = 0;
+  NodeId client_;  // the last node, which leads none of the first views
+  rl::Lockstep cluster_;
   std::size_t answers_ = 0;
   Costs costs_;
 };
@@ -134,19 +94,38 @@ class Lockstep {
 }  // namespace
 
 Costs costs_of_a_command(const Standalone& protocol, std::uint32_t nodes) {
-  Lockstep run(protocol, nodes);
-  run.command();
-  run.run();
-  return run.costs();
+  Meter meter(protocol, nodes);
+  meter.command();
+  return meter.take();
 }
 
+Costs costs_under_load(const Standalone& protocol, std::uint32_t nodes, std::uint32_t commands,
+                       std::uint32_t per_step) {
+  Meter meter(protocol, nodes);
+  for (std::uint32_t i = 1; i <= commands; ++i) {
+    meter.command();
+    if (i % per_step == 0) meter.cluster().step();
+  }
+  return meter.take();
+}
+
+Costs costs_of_idling(const Standalone& protocol, std::uint32_t nodes) {
+  constexpr int heartbeats = 100;
+  Meter meter(protocol, nodes);
+  meter.cluster().stop(NodeId(2));
+  meter.command();
+  meter.wait(heartbeats);
+  return meter.wait(heartbeats);
+}
+
+// Only the heartbeat counts in which the replicas give up the first leader.
 Costs costs_of_a_new_leader(const Standalone& protocol, std::uint32_t nodes) {
-  Lockstep run(protocol, nodes);
-  run.stop_leader();
-  run.command();
-  run.run();
-  run.wait();
-  return run.costs();
+  Meter meter(protocol, nodes);
+  meter.cluster().stop(NodeId(1));
+  meter.command();
+  Costs costs = meter.take();
+  while (costs.delays == 0) costs = meter.wait(1);
+  return costs;
 }
 
 }  // namespace quorate::sim::arena

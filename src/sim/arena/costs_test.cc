@@ -1,6 +1,7 @@
 // What the papers say of messages and delays, on the real code.
 #include "sim/arena/costs.h"
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 
 #include "registry/standalone.h"
@@ -29,6 +30,48 @@ TEST(Costs, HotStuffTakesOneMessageToEachAndOneFromEachInAPhase) {
     EXPECT_EQ(costs.of_kind.at("Proposal"), 4 * (n - 1));
     EXPECT_LE(costs.of_kind.at("Vote"), 4 * n);
     EXPECT_EQ(costs.messages, costs.of_kind.at("Proposal") + costs.of_kind.at("Vote"));
+  }
+}
+
+// A request is signed once and verified by the others. A vote is verified only where a quorum needs it.
+TEST(Costs, EachSignatureIsMadeOnceAndVerifiedOnceByAReplica) {
+  for (const std::uint32_t n : {4U, 7U, 16U, 31U}) {
+    const std::uint32_t quorum = n - ((n - 1) / 3);
+    const Costs square = costs_of_a_command(pbft, n);
+    EXPECT_EQ(square.signatures, 1 + n);
+    EXPECT_EQ(square.verifications, (n - 1) + (n * (quorum - 1)));
+    const Costs linear = costs_of_a_command(hotstuff, n);
+    EXPECT_EQ(linear.signatures, 1 + (4 * n));
+    EXPECT_LE(linear.verifications, (n - 1) + (3 * n * quorum) + quorum);
+  }
+}
+
+TEST(Costs, AnIdleClusterSignsNothingAndSendsOnlyItsStatus) {
+  for (const Standalone* protocol : {&pbft, &hotstuff}) {
+    const Costs costs = costs_of_idling(*protocol, 4);
+    EXPECT_EQ(costs.signatures + costs.verifications + costs.messages, 0U) << protocol->name;
+  }
+}
+
+// Prints the tables of the protocols' READMEs.
+TEST(Costs, CommandsUnderLoadShareTheirVotes) {
+  constexpr std::uint32_t commands = 128;
+  const auto row = [](const Costs& costs, double of) {
+    return fmt::format("{:.4g} / {:.3g} / {:.4g}", static_cast<double>(costs.messages) / of,
+                       static_cast<double>(costs.signatures) / of,
+                       static_cast<double>(costs.verifications) / of);
+  };
+  for (const Standalone* protocol : {&pbft, &hotstuff}) {
+    fmt::print("{}, messages / signatures / verifications: alone | under load | with a new leader\n",
+               protocol->name);
+    for (const std::uint32_t n : {4U, 7U, 16U, 31U}) {
+      const Costs alone = costs_of_a_command(*protocol, n);
+      const Costs loaded = costs_under_load(*protocol, n, commands, 8);
+      EXPECT_LT(loaded.messages, alone.messages * commands / 5);
+      EXPECT_LT(loaded.verifications, alone.verifications * commands / 2);
+      fmt::print("| {} | {} | {} | {} |\n", n, row(alone, 1), row(loaded, commands),
+                 row(costs_of_a_new_leader(*protocol, n), 1));
+    }
   }
 }
 
