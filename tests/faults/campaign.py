@@ -73,7 +73,8 @@ class Campaign:
     of a second one; and, a quarter of the others, over slow links, lossy links or slow disks."""
 
     def __init__(self, directory, seed, faults, size=3, protocol='raft', faults_a_round=3, stretch=1.0, pause_ms=2,
-                 churn=False, beside=0.25, flush_after=2000, tell=print):
+                 churn=False, beside=0.25, flush_after=2000, tell=print, kind=Cluster):
+        self.kind = kind
         self.directory, self.seed, self.size, self.protocol = directory, seed, size, protocol
         self.faults, self.faults_a_round, self.stretch, self.pause_ms = faults, faults_a_round, stretch, pause_ms
         self.churn, self.beside, self.flush_after, self.tell = churn, beside, flush_after, tell
@@ -88,8 +89,8 @@ class Campaign:
         os.makedirs(self.directory, exist_ok=True)
         cluster = None
         try:
-            cluster = Cluster(os.path.join(self.directory, 'nodes'), self.size, self.seed, self.protocol,
-                              self.flush_after)
+            cluster = self.kind(os.path.join(self.directory, 'nodes'), self.size, self.seed, self.protocol,
+                                self.flush_after)
             cluster.notes = self.report['notes']
             cluster.settle()
             number = 0

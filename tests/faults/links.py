@@ -55,7 +55,7 @@ def rejoin(cluster, rng, stretch):
 def isolate_follower(cluster, rng, stretch):
     """A member that comes back unseats nobody. An election for another reason, such as a machine without a moment for
     the leader, is no matter: it does not happen each time."""
-    if not cluster.alone:
+    if not cluster.alone or cluster.byzantine:  # there a member by itself does go to the next view
         node = follower(cluster, rng)
         cut(cluster, both_ways(node, others(cluster, node)), rng, stretch)
         return

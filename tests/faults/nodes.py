@@ -20,6 +20,7 @@ BUILD = os.environ.get('QUORATE_BUILD', os.path.join(ROOT, 'build', 'release'))
 TOOL = os.path.join(BUILD, 'tests', 'faults', 'fault_tool')
 PRELOAD = os.path.join(BUILD, 'tests', 'faults', 'libfault_disk.so')
 
+BYZANTINE = ('pbft', 'hotstuff')
 PATIENCE = 60  # seconds: only a cluster that hangs takes longer, however loaded the machine is
 
 
@@ -176,7 +177,8 @@ flush_after_entries = {self.cluster.flush_after}
         if self.cluster.preload:
             environment['LD_PRELOAD'] = PRELOAD
         with open(self.log, 'ab') as log:
-            self.process = subprocess.Popen([QUORATE, 'serve', '--config', os.path.join(self.directory, 'quorate.toml')],
+            self.process = subprocess.Popen([*self.cluster.program(), 'serve', '--config',
+                                             os.path.join(self.directory, 'quorate.toml')],
                                             stdout=log, stderr=log, stdin=subprocess.DEVNULL, env=environment)
         self.paused = self.down = False
 
@@ -253,6 +255,7 @@ flush_after_entries = {self.cluster.flush_after}
 class Cluster:
     def __init__(self, directory, size, seed, protocol='raft', flush_after=2000):
         self.directory, self.protocol, self.flush_after = directory, protocol, flush_after
+        self.byzantine = protocol in BYZANTINE
         self.on_change = lambda: None  # told when members come or go
         self.narrow = -float('inf')  # when there were at most two of them, last
         self.notes = {}  # what happened beside the faults, and how often
@@ -269,6 +272,12 @@ class Cluster:
             self.nodes.append(self.new_node())
         for node in self.nodes:
             node.start()
+
+    def program(self):
+        return [QUORATE]
+
+    def honest(self):
+        return self.nodes
 
     def new_node(self):
         self.numbers += 1
@@ -318,6 +327,8 @@ class Cluster:
                     continue
                 if status.get('leader') == status['header'].get('member_id') and int(status.get('leader', 0)) != 0:
                     terms[int(status.get('raftTerm', 0))] = node
+                elif self.byzantine and int(status.get('leader', 0)):  # leaders may take turns faster than one can ask
+                    return self.nodes[int(status['leader']) - 1]
             return terms[max(terms)] if terms else None
         return wait_for('a leader', find, seconds)
 
@@ -349,7 +360,7 @@ class Cluster:
 
     def settle(self):
         """Until every member answers a linearizable read."""
-        for node in self.nodes:
+        for node in self.honest():
             def answers(node=node):
                 if not node.running():
                     raise Trouble(f'{node.name} does not stay up: {node.last_words()}')
@@ -359,9 +370,9 @@ class Cluster:
     def equal_hashes(self):
         """All replicas hold the same: HashKV of one revision."""
         def compare():
-            revision = int(call(self.nodes[0].endpoint, '/v3/kv/range', {'key': 'eA=='})['header']['revision'])
+            revision = int(call(self.honest()[0].endpoint, '/v3/kv/range', {'key': 'eA=='})['header']['revision'])
             answers = []
-            for node in self.nodes:
+            for node in self.honest():
                 call(node.endpoint, '/v3/kv/range', {'key': 'eA=='})  # it has applied all that was acknowledged
                 answers.append(call(node.endpoint, '/v3/maintenance/hashkv', {'revision': revision}))
             # A compaction or a lease's end in between makes a hash of another moment: ask again.
@@ -370,4 +381,4 @@ class Cluster:
             return [a.get('hash') for a in answers]
         hashes = wait_for('hashes of one revision', compare)
         if len(set(hashes)) != 1:
-            raise Trouble(f'the replicas differ: {dict(zip([n.name for n in self.nodes], hashes))}')
+            raise Trouble(f'the replicas differ: {dict(zip([n.name for n in self.honest()], hashes))}')
