@@ -11,7 +11,7 @@ namespace quorate::server {
 
 // Bytes, of one keyspace.
 struct MemoryBudget {
-  std::uint64_t cache = 64U << 20U;
+  std::uint64_t cache = 512U << 20U;  // fills only with rows and blocks that are read
   std::uint64_t kept_log = 16U << 20U;
   std::uint64_t unflushed = 12U << 20U;  // a flush begins here; changes are held up at a multiple
   std::uint64_t requests = 256U << 20U;

@@ -89,7 +89,10 @@ std::expected<runtime::KeyspaceConfig, std::string> keyspace_config(const Keyspa
 MemoryBudget budget_of(const Config& config) {
   const std::uint64_t memory = config.memory_bytes != 0 ? config.memory_bytes : group_limit();
   if (memory != 0) spdlog::info("memory: {} MiB to manage with", memory >> 20U);
-  return budget_for(memory, config.keyspaces.size());
+  auto budget = budget_for(memory, config.keyspaces.size());
+  const auto installed = static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE));
+  budget.cache = std::min(budget.cache, budget_for(installed, config.keyspaces.size()).cache);
+  return budget;
 }
 
 DescriptorShares descriptors_of(const Config& config) {

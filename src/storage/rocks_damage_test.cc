@@ -65,7 +65,9 @@ void seeks(const Reader& state, const Rows& rows) {
     cursor->next();
     const auto next = std::next(row);
     ASSERT_EQ(cursor->valid(), next != rows.end()) << row->first;
-    if (cursor->valid()) ASSERT_EQ(cursor->key(), next->first);
+    if (cursor->valid()) {
+      ASSERT_EQ(cursor->key(), next->first);
+    }
   }
 }
 
@@ -77,7 +79,9 @@ void seeks_to_the_last(const Reader& state, const Rows& rows) {
     ASSERT_EQ(cursor->key(), row->first);
     cursor->prev();
     ASSERT_EQ(cursor->valid(), row != rows.begin()) << row->first;
-    if (cursor->valid()) ASSERT_EQ(cursor->key(), std::prev(row)->first);
+    if (cursor->valid()) {
+      ASSERT_EQ(cursor->key(), std::prev(row)->first);
+    }
   }
 }
 
@@ -165,7 +169,9 @@ class RocksDamageTest : public ::testing::Test {
         live->reset();
         const auto again = home_at(copy)->open_live();
         EXPECT_FALSE(again) << "it is forgotten";
-        if (!again) EXPECT_EQ(again.error().kind, IoErrorKind::corrupt);
+        if (!again) {
+          EXPECT_EQ(again.error().kind, IoErrorKind::corrupt);
+        }
       }
     }
     fs::remove_all(copy);

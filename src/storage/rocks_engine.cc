@@ -15,6 +15,7 @@
 #include "storage/rocks_database.h"
 #include "storage/rocks_options.h"
 #include "storage/rocks_room.h"
+#include "storage/row_cache.h"
 
 namespace quorate::storage {
 namespace {
@@ -51,6 +52,12 @@ bool holds_tables(const std::string& path) {
     if (it->path().extension() == ".sst") return true;
   }
   return static_cast<bool>(error);
+}
+
+// The part of the cache that holds blocks, indexes and filters. Single rows get the rest. A small cache is
+// all blocks: without its indexes in memory, every read of a large state would be slow.
+std::uint64_t block_bytes(const RocksConfig& config) {
+  return std::clamp<std::uint64_t>(32U << 20U, config.cache_bytes / 8, config.cache_bytes);
 }
 
 std::string family_name(std::size_t table) {
@@ -238,7 +245,7 @@ RocksHome::RocksHome(std::string path, RocksConfig config)
     : path_(std::move(path)),
       shared_(std::make_unique<Shared>(
           Shared{config,
-                 rocksdb::NewLRUCache(config.cache_bytes),
+                 rocksdb::NewLRUCache(block_bytes(config)),
                  std::make_shared<rocks::Room>(config.room_left ? config.room_left
                                                                 : rocks::all_but(config.spare_bytes)),
                  {}})) {}
@@ -314,7 +321,8 @@ IoResult<std::unique_ptr<Engine>> RocksHome::open_live() {
   if (auto settled = settle(); !settled) return std::unexpected(settled.error());
   auto base = open_at(live_name(generation_));
   if (!base) return std::unexpected(base.error());
-  return std::make_unique<LayeredEngine>(std::move(*base));
+  return with_row_cache(std::make_unique<LayeredEngine>(std::move(*base)),
+                        shared_->config.cache_bytes - block_bytes(shared_->config));
 }
 
 IoResult<std::unique_ptr<Engine>> RocksHome::create_staging() {

@@ -1,0 +1,160 @@
+#include "storage/row_cache.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+#include <vector>
+
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <xxhash.h>
+
+namespace quorate::storage {
+namespace {
+
+struct RowName {
+  RowName(Table of, std::string_view name)
+      : table(of), key(name), hash(XXH3_64bits(name.data(), name.size()) + std::to_underlying(of)) {}
+  Table table;
+  std::string_view key;
+  std::uint64_t hash;
+};
+
+// One allocation: this header, then the key, then the value.
+struct CachedRow {
+  std::uint32_t place;  // in the ring of its shard
+  std::uint16_t key_size;
+  std::uint16_t value_size;
+  Table table;
+  bool used;  // since the hand last passed it
+
+  char* text() { return reinterpret_cast<char*>(this) + sizeof(CachedRow); }
+  std::string_view key() { return {text(), key_size}; }
+  std::string_view value() { return {text() + key_size, value_size}; }
+};
+
+// Evicts by the clock algorithm. Of two keys with one hash, it holds the one that was stored last.
+class RowShard {
+ public:
+  CachedRow* find(const RowName& name) {
+    const auto found = rows_.find(name.hash);
+    if (found == rows_.end()) return nullptr;
+    CachedRow* row = found->second.get();
+    return row->table == name.table && row->key() == name.key ? row : nullptr;
+  }
+
+  void store(const RowName& name, std::string_view value, std::uint64_t capacity) {
+    drop(name.hash);
+    const std::size_t size = name.key.size() + value.size();
+    if (size > UINT16_MAX || size + overhead > capacity) return;
+    while (bytes_ + size + overhead > capacity) evict();
+    Owned row(new (::operator new(sizeof(CachedRow) + size)) CachedRow{
+        static_cast<std::uint32_t>(ring_.size()), static_cast<std::uint16_t>(name.key.size()),
+        static_cast<std::uint16_t>(value.size()), name.table, false});
+    std::ranges::copy(value, std::ranges::copy(name.key, row->text()).out);
+    ring_.push_back(row.get());
+    rows_.emplace(name.hash, std::move(row));
+    bytes_ += size + overhead;
+  }
+
+  void drop(std::uint64_t hash) {
+    const auto found = rows_.find(hash);
+    if (found == rows_.end()) return;
+    const CachedRow& row = *found->second;
+    bytes_ -= overhead + row.key_size + row.value_size;
+    ring_.back()->place = row.place;
+    ring_[row.place] = ring_.back();
+    ring_.pop_back();
+    rows_.erase(found);
+  }
+
+ private:
+  struct Free {
+    void operator()(CachedRow* row) const { ::operator delete(row); }
+  };
+  using Owned = std::unique_ptr<CachedRow, Free>;
+  static constexpr std::size_t overhead = 80;  // header, index, ring, and the allocator's rounding
+
+  void evict() {
+    for (;;) {
+      hand_ = (hand_ + 1) % ring_.size();
+      CachedRow& row = *ring_[hand_];
+      if (!std::exchange(row.used, false)) return drop(RowName(row.table, row.key()).hash);
+    }
+  }
+
+  boost::unordered_flat_map<std::uint64_t, Owned> rows_;
+  std::vector<CachedRow*> ring_;
+  std::size_t hand_ = 0;
+  std::uint64_t bytes_ = 0;
+};
+
+class CachedEngine final : public Engine {
+ public:
+  CachedEngine(std::unique_ptr<Engine> engine, std::uint64_t bytes)
+      : engine_(std::move(engine)), shard_bytes_(bytes / shard_count) {}
+
+  bool get(Table table, std::string_view key, std::string& value) const override {
+    const RowName name(table, key);
+    if (CachedRow* row = shard(name).find(name)) {
+      row->used = true;
+      value.assign(row->value());
+      return true;
+    }
+    read_[std::to_underlying(table)] = true;
+    if (!engine_->get(table, key, value)) {
+      last_missing_ = name.hash;
+      return false;
+    }
+    shard(name).store(name, value, shard_bytes_);
+    return true;
+  }
+
+  void put(Table table, std::string_view key, Bytes value) override {
+    if (read_[std::to_underlying(table)]) update({table, key}, value.view());
+    engine_->put(table, key, std::move(value));
+  }
+
+  void erase(Table table, std::string_view key) override {
+    const RowName name(table, key);
+    shard(name).drop(name.hash);
+    engine_->erase(table, key);
+  }
+
+  [[nodiscard]] std::unique_ptr<Cursor> cursor(Table table) const override { return engine_->cursor(table); }
+  [[nodiscard]] std::optional<IoError> failure() const override { return engine_->failure(); }
+  [[nodiscard]] FlushJob begin_flush() override { return engine_->begin_flush(); }
+  [[nodiscard]] std::shared_ptr<const Reader> snapshot() const override { return engine_->snapshot(); }
+  [[nodiscard]] std::uint64_t bytes_on_disk() const override { return engine_->bytes_on_disk(); }
+  [[nodiscard]] std::uint64_t bytes_in_use() const override { return engine_->bytes_in_use(); }
+  [[nodiscard]] std::uint64_t bytes_unflushed() const override { return engine_->bytes_unflushed(); }
+  [[nodiscard]] Compaction compaction() override { return engine_->compaction(); }
+
+ private:
+  // One index of a million rows would stall the thread each time it grows.
+  static constexpr std::size_t shard_count = 64;
+
+  RowShard& shard(const RowName& name) const { return shards_[name.hash % shard_count]; }
+
+  void update(const RowName& name, std::string_view value) {
+    CachedRow* row = shard(name).find(name);
+    if (row != nullptr && row->value_size == value.size()) {
+      std::ranges::copy(value, row->text() + row->key_size);
+    } else if (row != nullptr || name.hash == last_missing_) {
+      shard(name).store(name, value, shard_bytes_);
+    }
+  }
+
+  std::unique_ptr<Engine> engine_;
+  std::uint64_t shard_bytes_;
+  mutable std::array<RowShard, shard_count> shards_;
+  mutable std::array<bool, table_count> read_{};  // the tables that may have rows here
+  mutable std::uint64_t last_missing_ = 0;        // a row that is created after a lookup counts as read
+};
+
+}  // namespace
+
+std::unique_ptr<Engine> with_row_cache(std::unique_ptr<Engine> engine, std::uint64_t bytes) {
+  return std::make_unique<CachedEngine>(std::move(engine), bytes);
+}
+
+}  // namespace quorate::storage

@@ -1,0 +1,18 @@
+// Keeps the rows that were read by key in memory, in front of an engine.
+//
+// A model reads a row before it replaces it. RocksDB's block cache serves that badly: each flush adds a file
+// to search, and each compaction throws the cached blocks away. This cache is written through, so a row stays
+// valid across both. Rows that are only written, such as history, never enter it.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "storage/engine.h"
+
+namespace quorate::storage {
+
+// The cache takes up to about `bytes`. Cursors and snapshots read `engine` itself.
+[[nodiscard]] std::unique_ptr<Engine> with_row_cache(std::unique_ptr<Engine> engine, std::uint64_t bytes);
+
+}  // namespace quorate::storage
