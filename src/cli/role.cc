@@ -33,6 +33,7 @@ struct Range {
   bool prefix = false;
   bool from_key = false;
 
+  [[nodiscard]] std::string first_key() const { return key.empty() && (prefix || from_key) ? no_end : key; }
   [[nodiscard]] std::string range_end() const {
     if (prefix && from_key)
       throw Failure{kBadArguments, "--from-key and --prefix flags are mutually exclusive"};
@@ -53,7 +54,7 @@ int grant(Command& command, const Range& range) {
                   fmt::format("invalid permission type: \"{}\" is not read, write or readwrite", range.type)};
   request.set_name(range.role);
   request.mutable_perm()->set_permtype(type);
-  request.mutable_perm()->set_key(range.key);
+  request.mutable_perm()->set_key(range.first_key());
   request.mutable_perm()->set_range_end(range.range_end());
   return tell(command, client::rpc::role_grant_permission, request,
               fmt::format("Role {} updated\n", range.role));
@@ -62,7 +63,7 @@ int grant(Command& command, const Range& range) {
 int revoke(Command& command, const Range& range) {
   pb::AuthRoleRevokePermissionRequest request;
   request.set_role(range.role);
-  request.set_key(range.key);
+  request.set_key(range.first_key());
   request.set_range_end(range.range_end());
   const auto& end = request.range_end();
   const std::string what = end.empty()     ? fmt::format("key {}", range.key)

@@ -33,6 +33,17 @@ bool takes_role(authpb::User& user, std::string_view role) {
   return true;
 }
 
+// A role that came from etcd may list one range several times.
+bool remove_permission(authpb::Role& role, std::string_view key, std::string_view range_end) {
+  auto& all = *role.mutable_keypermission();
+  const auto rest = std::remove_if(all.begin(), all.end(), [&](const authpb::Permission& each) {
+    return each.key() == key && each.range_end() == range_end;
+  });
+  if (rest == all.end()) return false;
+  all.erase(rest, all.end());
+  return true;
+}
+
 template <class Map>
 std::vector<std::string> names_of(const Map& map) {
   std::vector<std::string> names;
@@ -337,18 +348,14 @@ Error Users::grant_permission(std::string_view request, Change& change) {
   etcdserverpb::AuthRoleGrantPermissionRequest wanted;
   if (!read(request, wanted)) return Error::malformed;
   if (!wanted.has_perm()) return Error::permission_not_given;
+  const auto range = KeyRange::of(wanted.perm().key(), wanted.perm().range_end());
+  if (range.begin.empty() || !range.contains(range.begin)) return Error::invalid_auth_management;
   const auto at = roles_.find(wanted.name());
   if (at == roles_.end()) return Error::role_not_found;
   auto& permissions = *at->second.mutable_keypermission();
-  const auto same = std::ranges::find_if(permissions, [&](const authpb::Permission& each) {
-    return each.key() == wanted.perm().key() && each.range_end() == wanted.perm().range_end();
-  });
-  if (same != permissions.end()) {
-    same->set_permtype(wanted.perm().permtype());
-  } else {
-    *permissions.Add() = wanted.perm();
-    std::ranges::stable_sort(permissions, {}, [](const authpb::Permission& each) { return each.key(); });
-  }
+  remove_permission(at->second, wanted.perm().key(), wanted.perm().range_end());
+  *permissions.Add() = wanted.perm();
+  std::ranges::stable_sort(permissions, {}, [](const authpb::Permission& each) { return each.key(); });
   change.put(at->second);
   ++setting_.revision;
   return Error::none;
@@ -359,12 +366,7 @@ Error Users::revoke_permission(std::string_view request, Change& change) {
   if (!read(request, wanted)) return Error::malformed;
   const auto at = roles_.find(wanted.role());
   if (at == roles_.end()) return Error::role_not_found;
-  auto& permissions = *at->second.mutable_keypermission();
-  const auto same = std::ranges::find_if(permissions, [&](const authpb::Permission& each) {
-    return each.key() == wanted.key() && each.range_end() == wanted.range_end();
-  });
-  if (same == permissions.end()) return Error::permission_not_granted;
-  permissions.erase(same);
+  if (!remove_permission(at->second, wanted.key(), wanted.range_end())) return Error::permission_not_granted;
   change.put(at->second);
   ++setting_.revision;
   return Error::none;

@@ -167,7 +167,9 @@ TEST_F(UsersTest, PermissionsAreOnKeysAndRanges) {
   EXPECT_EQ(permit("a", authpb::Permission::READ, "c", all), Error::none);
   EXPECT_EQ(may("ann", Need::read, "d", all), Error::none);
   EXPECT_EQ(may("ann", Need::read, "b", all), Error::permission_denied);
-  EXPECT_EQ(permit("a", authpb::Permission::READ, "", all), Error::none);
+  EXPECT_EQ(permit("a", authpb::Permission::READ, "", all), Error::invalid_auth_management);
+  EXPECT_EQ(permit("a", authpb::Permission::READ, "d", "c"), Error::invalid_auth_management);
+  EXPECT_EQ(permit("a", authpb::Permission::READ, all, all), Error::none);
   EXPECT_EQ(may("ann", Need::read, all, all), Error::none);
   EXPECT_EQ(may("ann", Need::write, "c"), Error::permission_denied);
   EXPECT_EQ(may("root", Need::write, "c", all), Error::none);

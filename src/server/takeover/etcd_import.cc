@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "api/etcd/password.h"
+#include "core/codec.h"
 #include "models/etcd/etcd_model.h"
 #include "models/etcd/exchange/requests.h"
 #include "models/etcd/exchange/snapshot_writer.h"
@@ -167,7 +168,7 @@ std::expected<std::vector<Source>, std::string> open_all(const std::vector<std::
   return sources;
 }
 
-void apply_log(const Source& source, storage::Engine& engine) {
+Done apply_log(const Source& source, storage::Engine& engine) {
   const auto model = models::etcd::EtcdModel::create();
   model->open(engine);
   const auto hash = [](const std::string& password) {
@@ -178,10 +179,16 @@ void apply_log(const Source& source, storage::Engine& engine) {
     if (entry.of_members) continue;
     const auto command = exchange::command_of(entry.data, hash);
     if (!command) continue;
-    (void)model->apply(*command, txn);
+    const auto result = codec::decode<models::etcd::Result>(model->apply(*command, txn));
+    if (result && result->error == models::etcd::Error::duplicate_key) {  // etcd has carried it out
+      return std::unexpected(
+          source.directory + ": entry " + to_string(entry.index) +
+          " of its log deletes and puts one key in one transaction. Start etcd, and take a snapshot instead");
+    }
     model->committed(entry.index);
   }
   model->settle(txn);
+  return {};
 }
 
 Done write_snapshot(const storage::Engine& engine, const EtcdLog::End& end,
@@ -209,7 +216,7 @@ std::expected<Imported, std::string> take(Source& source, const std::string& scr
   if (!engine) return std::unexpected(engine.error().what);
   const auto taken = exchange::take_store(*source.store, **engine);
   if (!taken) return std::unexpected(source.directory + ": " + taken.error());
-  apply_log(source, **engine);
+  if (auto applied = apply_log(source, **engine); !applied) return std::unexpected(applied.error());
   if (const auto failure = (*engine)->failure()) return std::unexpected(failure->what);
   if (auto written = write_snapshot(**engine, source.log.end, write); !written)
     return std::unexpected(written.error());

@@ -95,6 +95,8 @@ std::optional<Bytes> command_of(std::string_view entry, const HashPassword& hash
     }
   }
   if (!fields.ok() || kind == nullptr) return std::nullopt;
+  // etcd checks the right to these before it logs them, if at all. Its own compactions name no user.
+  caller.node = kind->op == Op::compact || kind->op == Op::lease_grant || kind->op == Op::alarm;
   if (kind->op == Op::user_add)
     return on_behalf(caller, command(kind->op, with_hash<etcdserverpb::AuthUserAddRequest>(request, hash)));
   if (kind->op == Op::user_change_password)
