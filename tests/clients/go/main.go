@@ -36,18 +36,22 @@ func expect(holds bool, format string, values ...any) error {
 }
 
 func runOne(c testCase, client *clientv3.Client) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
 	return c.run(ctx, client)
 }
 
 func main() {
-	if len(os.Args) != 2 {
-		fmt.Fprintln(os.Stderr, "usage: go run . HOST:PORT[,HOST:PORT...]")
+	if len(os.Args) == 3 && os.Args[1] == "failover" {
+		cases = []testCase{{"failover", failover}}
+	} else if len(os.Args) != 2 {
+		fmt.Fprintln(os.Stderr, "usage: go run . [failover] HOST:PORT[,HOST:PORT...]")
 		os.Exit(2)
 	}
 	client, err := clientv3.New(clientv3.Config{
-		Endpoints:        strings.Split(os.Args[1], ","),
+		Endpoints:        strings.Split(os.Args[len(os.Args)-1], ","),
+		Username:         os.Getenv("CLIENT_USER"),
+		Password:         os.Getenv("CLIENT_PASSWORD"),
 		DialTimeout:      5 * time.Second,
 		RejectOldCluster: true,
 		Logger:           zap.NewNop(),

@@ -48,7 +48,7 @@ func watchFragments(ctx context.Context, c *clientv3.Client) error {
 
 // At one member: another may not have compacted yet when the watch comes to it.
 func watchCompacted(ctx context.Context, all *clientv3.Client) error {
-	c, err := clientv3.New(clientv3.Config{Endpoints: all.Endpoints()[:1]})
+	c, err := clientv3.New(clientv3.Config{Endpoints: all.Endpoints()[:1], Username: all.Username, Password: all.Password})
 	if err != nil {
 		return err
 	}
