@@ -108,9 +108,6 @@ constexpr Refused refused[] = {
     {"--discovery-endpoints", "", "name the members: --initial-cluster"},
     {"--discovery-srv", "", "name the members: --initial-cluster"},
     {"--discovery-token", "", "name the members: --initial-cluster"},
-    {"--force-new-cluster", "false",
-     "not available; save a snapshot of this member, which needs no majority, and restore it as a new "
-     "cluster"},
     {"--proxy", "off", "there is no proxy mode"},
 };
 

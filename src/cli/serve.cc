@@ -18,6 +18,7 @@
 #include "server/logging.h"
 #include "server/models.h"
 #include "server/server.h"
+#include "server/takeover/new_cluster.h"
 
 namespace quorate::cli {
 namespace {
@@ -75,6 +76,8 @@ class Serve {
     app_.add_option("--log-level", log_level_, "debug, info, warn or error")
         ->check(CLI::IsMember({"debug", "info", "warn", "error", "panic", "fatal"}));
     app_.add_flag("--debug", debug_, "short for --log-level debug");
+    app_.add_flag("--force-new-cluster", force_new_cluster_,
+                  "go on alone after a majority is lost; may lose writes");
     etcd_.add_to(app_);
   }
 
@@ -95,7 +98,9 @@ class Serve {
     if (!config) return refuse(given_.as_written(config.error()));
     std::ranges::copy(given_.warnings, std::back_inserter(config->warnings));
     const auto format = log_format_ == "json" ? server::LogFormat::json : server::LogFormat::text;
-    if (auto set = server::set_up_logging(config->log_level, format, config->log_outputs); !set) {
+    auto set = server::set_up_logging(config->log_level, format, config->log_outputs);
+    if (set) set = server::takeover::force_new_cluster(*config, force_new_cluster_);
+    if (!set) {
       std::fprintf(stderr, "quorate serve: %s\n", set.error().c_str());
       return server::exit_failed;
     }
@@ -188,6 +193,7 @@ class Serve {
   std::string log_level_ = "info";
   bool debug_ = false;
   bool version_ = false;
+  bool force_new_cluster_ = false;
   bool as_etcd_ = false;  // which runs with its defaults alone, too
   EtcdOptions etcd_;
   Given given_{app_};

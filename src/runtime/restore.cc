@@ -180,6 +180,11 @@ bool restore_unfinished(const std::string& directory) {
 }
 
 std::expected<Restored, std::string> restore(const RestoreConfig& config) {
+  return restore_keyspaces({&config, 1});
+}
+
+std::expected<Restored, std::string> restore_keyspaces(std::span<const RestoreConfig> keyspaces) {
+  const RestoreConfig& config = keyspaces.front();
   auto disk = storage::open_directory(config.directory);  // locks it
   if (!disk) return std::unexpected("data directory " + config.directory + ": " + disk.error().what);
   const fs::path directory = config.directory;
@@ -190,6 +195,7 @@ std::expected<Restored, std::string> restore(const RestoreConfig& config) {
   fs::create_directories(part / "state", error);
   if (error) return std::unexpected("mkdir " + part.string() + ": " + error.message());
   auto made = make(part, config);
+  for (std::size_t i = 1; made && i < keyspaces.size(); ++i) made = make(part, keyspaces[i]);
   if (!made) {
     fs::remove_all(part, error);  // the directory is as it was
     return made;

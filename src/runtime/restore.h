@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "core/descriptor.h"
@@ -42,6 +43,9 @@ struct RestoreConfig {
 
 // After an error, or a crash, the directory is not taken by a node until a restore has succeeded.
 [[nodiscard]] std::expected<Restored, std::string> restore(const RestoreConfig& config);
+// The same for one or more keyspaces, which name the same directories and identity. Tells of the last one.
+[[nodiscard]] std::expected<Restored, std::string> restore_keyspaces(
+    std::span<const RestoreConfig> keyspaces);
 
 [[nodiscard]] bool restore_unfinished(const std::string& directory);
 

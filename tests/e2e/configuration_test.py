@@ -207,7 +207,6 @@ def environment_and_flags():
                                                                               'ca.pem', ETCD_AUTO_TLS='true')
     assert "ETCD_MAX_TXN_OPS: 'many' must be a whole number" in refusal('--name', 'n', ETCD_MAX_TXN_OPS='many')
     assert '--discovery: name the members' in refusal('--name', 'n', '--discovery', 'https://discovery.example/x')
-    assert '--force-new-cluster' in refusal('--name', 'n', '--force-new-cluster')
     assert '--max-txn-ops' in refusal('--name', 'n', '--max-txn-ops', 'many')
     assert '--name and --config do not go together' in refusal('serve', '--name', 'n', '--config', 'keys.toml')
 

@@ -3,6 +3,7 @@ quorate_library(takeover
   SOURCES
     etcd_import.cc
     etcd_log.cc
+    new_cluster.cc
     zookeeper_import.cc
   DEPENDS quorate_core quorate_storage quorate_etcd_exchange quorate_etcd_api quorate_server quorate_zookeeper_files)
 quorate_seldom_runs(quorate_takeover)
