@@ -7,6 +7,7 @@
 #include "api/http/transport.h"
 #include "api/proto/rpc.pb.h"
 #include "core/codec.h"
+#include "registry/registry.h"
 #include "runtime/clock.h"
 #include "server/metrics.h"
 
@@ -206,6 +207,21 @@ std::vector<api::etcd::Backend::Carried> EtcdKeyspace::keyspaces() const {
   for (const auto* keyspace : node_.keyspaces())
     all.push_back({keyspace->name(), keyspace->generation(), keyspace->leader(), keyspace->status().applied});
   return all;
+}
+
+std::string EtcdKeyspace::newer_than_previous_release() const {
+  if (!node_config_.observers.empty()) return "observers";
+  for (const auto& configured : node_config_.keyspaces) {
+    auto& keyspace = *node_.keyspace(configured.name);
+    const auto protocol = registry::find(keyspace.generation().protocol);
+    const std::string where = " in keyspace '" + configured.name + "'";
+    if (configured.model != config_.model) return "the model " + configured.model + where;
+    if (keyspace.generation().number != 0) return "a change of protocol" + where;
+    if (protocol && (*protocol)->wrote == nullptr)
+      return "the protocol " + keyspace.generation().protocol + where;
+    if (const auto used = keyspace.model().relies_on(); !used.empty()) return used.front() + where;
+  }
+  return {};
 }
 
 void EtcdKeyspace::set_protocol(const std::string& keyspace, const std::string& protocol, ProtocolSet done) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/etcd/downgrade.h"
 #include "api/etcd/password.h"
 #include "core/codec.h"
 
@@ -203,6 +204,7 @@ void AuthService::answer_token(http::Call& call, const std::string& token) {
 // Once there are users, a release that does not know them is no member any more (runtime/node_fit.cc).
 bool AuthService::all_able(http::Call& call) const {
   if (!core_.callers.users().untouched()) return true;
+  if (refused_by_downgrade(core_, call)) return false;
   const auto able = core_.backend().all_able("users");
   if (!able) call.finish({Code::failed_precondition, "quorate: " + able.error()});
   return able.has_value();

@@ -84,6 +84,8 @@ class Backend {
   [[nodiscard]] virtual std::expected<void, std::string> all_able(const std::string& /*ability*/) const {
     return {};
   }
+  // What the node has used that the previous release does not know, in words; empty if there is nothing.
+  [[nodiscard]] virtual std::string newer_than_previous_release() const { return {}; }
   // Further metrics of the node in Prometheus' text form, for /metrics.
   virtual void write_metrics(std::string&) const {}
 };

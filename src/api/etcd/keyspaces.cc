@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/etcd/downgrade.h"
 #include "api/proto/keyspaces.pb.h"
 
 namespace quorate::api::etcd {
@@ -39,7 +40,7 @@ void KeyspacesService::list(http::Call& call) {
 
 void KeyspacesService::set_protocol(CallPtr call, const Message& message) {
   quoratepb::SetProtocolRequest request;
-  if (!parse(*call, message, request)) return;
+  if (!parse(*call, message, request) || refused_by_downgrade(core_, *call)) return;
   core_.backend().set_protocol(request.keyspace(), request.protocol(),
                                [this, call = std::move(call),
                                 name = request.keyspace()](const std::expected<void, std::string>& done) {

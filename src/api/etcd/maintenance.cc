@@ -1,8 +1,8 @@
 #include "api/etcd/maintenance.h"
 
-#include <cstdio>
-
+#include "api/etcd/downgrade.h"
 #include "api/etcd/snapshot.h"
+#include "models/etcd/downgrade.h"
 
 namespace quorate::api::etcd {
 
@@ -44,7 +44,7 @@ void MaintenanceService::add_to(Router& router) {
       });
   router.unary<pb::DowngradeRequest, pb::DowngradeResponse>(
       "/etcdserverpb.Maintenance/Downgrade",
-      [this](CallPtr call, const Message& m) { downgrade(std::move(call), m); });
+      [this](CallPtr call, const Message& m) { answer_downgrade(core_, std::move(call), m); });
   router.server_stream<pb::SnapshotRequest, pb::SnapshotResponse>(
       "/etcdserverpb.Maintenance/Snapshot", [this](const CallPtr& call, const Message&) {
         core_.backend().when_settled([this, call] { send_snapshot(core_, call); });
@@ -77,7 +77,9 @@ void MaintenanceService::status(CallPtr call) {
   response.set_raftindex(now.committed.value);
   response.set_raftappliedindex(now.applied.value);
   response.set_raftterm(now.epoch.value);
-  response.mutable_downgradeinfo();  // none under way
+  auto& downgrade = *response.mutable_downgradeinfo();
+  downgrade.set_targetversion(models::etcd::downgrade_target(core_.model().published()));
+  downgrade.set_enabled(!downgrade.targetversion().empty());
   response.set_islearner(backend.head().learner);
   if (now.leader.none()) response.add_errors(fault::no_leader.text);
   if (now.rejoining)
@@ -102,17 +104,6 @@ void MaintenanceService::move_leader(CallPtr call, const Message& message) {
     if (!outcome) return call->finish(status_of(outcome.error()));
     Core::reply(*call, pb::MoveLeaderResponse());  // nor have these
   });
-}
-
-// There is one storage version and nothing to go back to.
-void MaintenanceService::downgrade(CallPtr call, const Message& message) {
-  pb::DowngradeRequest request;
-  if (!parse(*call, message, request)) return;
-  if (request.action() == pb::DowngradeRequest::CANCEL) return call->finish(fault::no_inflight_downgrade);
-  unsigned major = 0, minor = 0;
-  if (std::sscanf(request.version().c_str(), "%u.%u", &major, &minor) != 2)
-    return call->finish(fault::wrong_downgrade_version_format);
-  call->finish(fault::invalid_downgrade_target);
 }
 
 }  // namespace quorate::api::etcd

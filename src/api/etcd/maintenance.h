@@ -21,7 +21,6 @@ class MaintenanceService {
   void hash(http::Call& call);
   void status(CallPtr call);
   void move_leader(CallPtr call, const Message& message);
-  void downgrade(CallPtr call, const Message& message);
 
   Core& core_;
 };

@@ -1,5 +1,6 @@
 #include "api/etcd/signed.h"
 
+#include "api/etcd/downgrade.h"
 #include "api/etcd/kv.h"
 #include "api/proto/signed.pb.h"
 
@@ -116,6 +117,7 @@ Status SignedService::check_caller(const http::Call& call, const SignedBatch& to
 
 void SignedService::relay(const CallPtr& call, const models::etcd::Batch& batch, const Bytes& command) {
   if (signers_->untouched()) {
+    if (refused_by_downgrade(core_, *call)) return;
     const auto able = core_.backend().all_able(models::etcd::signed_clients_ability);
     if (!able) return call->finish({Code::unavailable, "quorate: " + able.error()});
   }

@@ -3,6 +3,7 @@
 
 #include "api/proto/rpc.pb.h"
 #include "core/codec.h"
+#include "models/etcd/downgrade.h"
 #include "models/etcd/implementation.h"
 #include "models/etcd/wire.h"
 
@@ -82,6 +83,8 @@ Error Implementation::alarm(std::string_view request, storage::Transaction& txn,
 
 // Who logs in has shown the password; everything else is for root.
 Error Implementation::change_users(Op op, std::string_view request, storage::Transaction& txn) {
+  const bool first = users_.untouched() && (op == Op::user_add || op == Op::role_add);
+  if (first && !downgrade_target(nodes_.all()).empty()) return Error::invalid_auth_management;
   const Error refused = op == Op::login ? Error::none : users_.permits(caller_, Need::root);
   return refused == Error::none ? users_.execute(op, request, state_, txn) : refused;
 }

@@ -1,0 +1,83 @@
+#include "api/etcd/downgrade.h"
+
+#include <algorithm>
+
+#include "api/etcd/maintenance.h"
+#include "models/etcd/downgrade.h"
+
+namespace quorate::api::etcd {
+namespace {
+
+using etcdserverpb::DowngradeRequest;
+
+// etcd's tools allow one target: the minor version before the cluster's.
+constexpr std::string_view previous_minor = "3.4.";
+
+bool downgrading(Core& core) { return !models::etcd::downgrade_target(core.model().published()).empty(); }
+
+bool is_version(const std::string& text) {
+  const auto dots = std::ranges::count(text, '.');
+  return (dots == 1 || dots == 2) && text.find_first_not_of("0123456789.") == std::string::npos &&
+         !("." + text + ".").contains("..");
+}
+
+Status downgrade_obstacle(Core& core) {
+  const std::string what =
+      core.model().users().untouched() ? core.backend().newer_than_previous_release() : "users or roles";
+  if (what.empty()) return {};
+  return {Code::failed_precondition,
+          "quorate: the previous release can not take this cluster's data, because it has used " + what};
+}
+
+Status judge_downgrade(Core& core, const DowngradeRequest& request) {
+  if (!DowngradeRequest::DowngradeAction_IsValid(request.action()))
+    return {Code::unknown, "etcdserver: unknown method"};
+  if (request.action() == DowngradeRequest::CANCEL)
+    return downgrading(core) ? Status() : Status(fault::no_inflight_downgrade);
+  if (!is_version(request.version())) return fault::wrong_downgrade_version_format;
+  if (!(request.version() + ".").starts_with(previous_minor)) return fault::invalid_downgrade_target;
+  if (downgrading(core)) return fault::downgrade_in_process;
+  return downgrade_obstacle(core);
+}
+
+void confirm_downgrade(Core& core, http::Call& call) {
+  etcdserverpb::DowngradeResponse response;
+  core.fill(*response.mutable_header());
+  const std::string version = cluster_version;
+  response.set_version(version.substr(0, version.rfind('.')));
+  Core::reply(call, response);
+}
+
+void switch_downgrade(Core& core, const CallPtr& call, bool enable) {
+  core.backend().propose(models::etcd::set_downgrade_target(enable ? std::string(previous_minor) + "0" : ""),
+                         [&core, call, enable](const replica::Outcome<Bytes>& outcome) {
+                           if (!outcome) return call->finish(status_of(outcome.error()));
+                           // Another client may have added a user between the check and this command.
+                           if (Status late = downgrade_obstacle(core); enable && !late.ok())
+                             return call->finish(std::move(late));
+                           confirm_downgrade(core, *call);
+                         });
+}
+
+}  // namespace
+
+void answer_downgrade(Core& core, CallPtr call, const Message& message) {
+  DowngradeRequest request;
+  if (!parse(*call, message, request)) return;
+  core.linearizable(std::move(call), [&core, request](const CallPtr& ready) {
+    if (Status refused = judge_downgrade(core, request); !refused.ok())
+      return ready->finish(std::move(refused));
+    if (request.action() == DowngradeRequest::VALIDATE) return confirm_downgrade(core, *ready);
+    switch_downgrade(core, ready, request.action() == DowngradeRequest::ENABLE);
+  });
+}
+
+bool refused_by_downgrade(Core& core, http::Call& call) {
+  if (!downgrading(core)) return false;
+  call.finish({Code::failed_precondition,
+               "quorate: a downgrade is enabled, and the previous release could not follow this; "
+               "'quorate downgrade cancel' ends the downgrade"});
+  return true;
+}
+
+}  // namespace quorate::api::etcd
