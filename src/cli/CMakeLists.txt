@@ -7,10 +7,12 @@ quorate_library(verbs SOURCES advice.cc bench.cc command.cc completion.cc connec
                               new_file.cc
                               barrier.cc
                               counter.cc
+                              downgrade.cc
+                              mirror.cc
                               proxy.cc
                               queue.cc
                               waiting.cc
-                DEPENDS quorate_client quorate_proxy quorate_server quorate_takeover quorate_tls boost_json fmt::fmt CLI11::CLI11 OpenSSL::Crypto)
+                DEPENDS quorate_client quorate_mirror quorate_proxy quorate_server quorate_takeover quorate_tls boost_json fmt::fmt CLI11::CLI11 OpenSSL::Crypto)
 quorate_seldom_runs(quorate_verbs)
 # The binary: verbs of clients and servers behind one table.
 set(program main.cc dev.cc dev_probe.cc dev_processes.cc etcd_options.cc key.cc serve.cc simulator.cc version.cc)

@@ -2,7 +2,9 @@
 
 #include <array>
 
+#include "cli/downgrade.h"
 #include "cli/import.h"
+#include "cli/mirror.h"
 
 namespace quorate::cli {
 
@@ -27,6 +29,8 @@ std::span<const ClientVerb> client_verbs() {
       ClientVerb{"move-leader", "hand leadership to another member", &move_leader},
       ClientVerb{"snapshot", "save the whole store to a file, restore, status", &snapshot},
       ClientVerb{"import", "take over the data of etcd, or of ZooKeeper", &import_data},
+      ClientVerb{"mirror", "follow a running etcd and take over from it, or go back", &mirror},
+      ClientVerb{"downgrade", "go back to the previous release: validate, enable, cancel", &downgrade},
       ClientVerb{"compaction", "forget the history before a revision", &compaction},
       ClientVerb{"defrag", "give freed space back", &defrag},
       ClientVerb{"alarm", "list or disarm alarms", &alarm},

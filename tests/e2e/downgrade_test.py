@@ -1,0 +1,66 @@
+#!/usr/bin/env python3
+"""`quorate downgrade`: downgrade_test.py [BINARY OF THE PREVIOUS RELEASE]
+
+With the binary, a cluster under load also goes to that release and back, one member at a time."""
+import sys
+
+from cluster import QUORATE, run, stop, wait_for
+from members import Member, Site, Writer, started
+
+
+def a_downgrade_holds_new_features_back() -> None:
+    with Site() as site:
+        [member] = started(site.members('n'))
+        assert 'no inflight' in member.verb('downgrade', 'cancel', fails=True)
+        assert 'version format' in member.verb('downgrade', 'enable', 'old', fails=True)
+        assert 'invalid downgrade target' in member.verb('downgrade', 'enable', '3.40', fails=True)
+        assert member.verb('downgrade', 'validate', '3.4.0') == 'Downgrade validate success, cluster version 3.5\n'
+        member.verb('downgrade', 'enable', '3.4')
+        member.kill()
+        started([member])
+        assert member.call('maintenance/status')['downgradeInfo'] == {'enabled': True, 'targetVersion': '3.4.0'}
+        assert len(member.call('cluster/member/list')['members']) == 1
+        assert 'in progress' in member.verb('downgrade', 'enable', '3.4', fails=True)
+        assert 'downgrade cancel' in member.verb('role', 'add', 'r', fails=True)
+        assert 'downgrade cancel' in member.verb('keyspace', 'set', 'default', '--protocol', 'paxos', fails=True)
+        member.verb('downgrade', 'cancel')
+        member.verb('keyspace', 'set', 'default', '--protocol', 'paxos')
+        assert 'a change of protocol' in member.verb('downgrade', 'enable', '3.4', fails=True)
+        member.verb('role', 'add', 'r')
+        assert 'users or roles' in member.verb('downgrade', 'validate', '3.4', fails=True)
+        [other] = started(site.members('other'), '--protocol=zab')
+        assert 'the protocol zab' in other.verb('downgrade', 'validate', '3.4', fails=True)
+
+
+def replace(member: Member, program: str, writer: Writer) -> None:
+    if member is member.peers[0]:
+        member.kill()
+    stop(member.process)
+    member.program = program
+    started([member])
+    wait_for('a leased key', lambda: member.put('brief', lease=member.call('lease/grant', TTL=1)['ID']))
+    writer.await_more()
+
+
+def members_go_back_and_forth_under_load() -> None:
+    for protocol in ('raft', 'paxos'):
+        with Site() as site:
+            members = started(site.members('n', 3, flags=['--protocol', protocol, '--snapshot-count=50']))
+            members[0].verb('downgrade', 'enable', '3.4')
+            for turn, program in enumerate((sys.argv[1], QUORATE)):
+                for member in members:
+                    with Writer(members, f'{turn}/{member.data.name}/') as writer:
+                        replace(member, program, writer)
+                    assert not writer.missing_at(member)
+                    expect_one_state(members)
+            members[0].verb('downgrade', 'cancel')
+            members[0].enable_users()
+
+
+def expect_one_state(members: list[Member]) -> None:
+    wait_for('equal digests', lambda: len({each.call('maintenance/hash')['hash'] for each in members}) == 1)
+    assert 'alarms' not in members[0].call('maintenance/alarm')
+
+
+if __name__ == '__main__':
+    sys.exit(run([a_downgrade_holds_new_features_back] + [members_go_back_and_forth_under_load] * len(sys.argv[1:2])))
