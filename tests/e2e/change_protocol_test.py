@@ -20,13 +20,13 @@ class Node:
         self.path = os.path.join(TEMPORARY, folder, f'n{number}')
         os.makedirs(os.path.dirname(self.path), exist_ok=True)
 
-    def start(self, members, protocol='raft', keyspace='default'):
+    def start(self, members, protocol='raft', keyspace='default', program=QUORATE, more=''):
         peers = ', '.join(f'"{m.number}=127.0.0.1:{m.peer}"' for m in members)
         with open(self.path + '.toml', 'w', encoding='utf-8') as file:
             file.write(f'[node]\nid = {self.number}\ndata = "{self.path}"\npeers = [{peers}]\n[[keyspace]]\n'
-                       f'name = "{keyspace}"\nprotocol = "{protocol}"\nlisten = "{self.client}"\n')
+                       f'name = "{keyspace}"\nprotocol = "{protocol}"\nlisten = "{self.client}"\n{more}')
         with open(self.path + '.log', 'wb') as log:
-            self.process = subprocess.Popen([QUORATE, 'serve', '--config', self.path + '.toml'], stdout=log, stderr=log,
+            self.process = subprocess.Popen([program, 'serve', '--config', self.path + '.toml'], stdout=log, stderr=log,
                                             stdin=subprocess.DEVNULL)
 
     def log(self):
@@ -80,6 +80,21 @@ def versions(node):
     return {kv['key']: kv['version'] for kv in answer.get('kvs', [])}
 
 
+def each_write_once(nodes: list[Node], writers: list[Writer]) -> int:
+    """Ends the writers, and checks every node. Returns the number of acknowledged writes."""
+    for writer in writers:
+        writer.over = True
+    for writer in writers:
+        writer.join()
+    done = {b64(key) for writer in writers for key in writer.done}
+    assert len(done) > 100, len(done)
+    for node in nodes:
+        found = versions(node)
+        assert not done - found.keys(), f'lost at node {node.number}: {sorted(done - found.keys())[:5]}'
+        assert set(found.values()) == {'1'}, 'done twice'
+    return len(done)
+
+
 def changes_under_load():
     nodes = [Node('load', number) for number in (1, 2, 3)]
     writers = []
@@ -110,16 +125,8 @@ def changes_under_load():
         nodes[1].start(nodes)
         serving(*(node.client for node in nodes))
         time.sleep(0.5)
-        for writer in writers:
-            writer.over = True
-        for writer in writers:
-            writer.join()
-        done = {b64(key) for writer in writers for key in writer.done}
-        assert len(done) > 100, len(done)
+        each_write_once(nodes, writers)
         for node in nodes:
-            found = versions(node)
-            assert not done - found.keys(), f'lost at node {node.number}: {sorted(done - found.keys())[:5]}'
-            assert set(found.values()) == {'1'}, 'done twice'
             assert 'protocol raft, generation 6' in keyspace(node, 'show', 'default').stdout
             assert Gateway(node.client, 10).get('leased') == 'x'
     finally:
