@@ -111,9 +111,6 @@ class Follower {
 
   Settings settings_;
   std::vector<Block> recovered_;
-  std::map<NodeId, std::int64_t>
-      clocks_;               // how far what another one takes for the time is before this one's clock, in ms
-  std::int64_t offset_ = 0;  // the same, for what this node takes for it
   std::map<std::string, Instant> asked_;  // for blocks, and when
   Instant asked_for_chain_;
   std::uint64_t final_ = 0;

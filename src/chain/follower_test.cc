@@ -99,5 +99,17 @@ TEST(Ledger, WhatIsUndoneWaitsAgainAndACoinIsSpentOnce) {
   EXPECT_FALSE(ledger.follow(first, 1)) << "below the floor";
 }
 
+TEST(Ledger, ThePoolIsBoundedAndDropsPaymentsWithASpentCoin) {
+  Ledger ledger;
+  const Bytes coin = Bytes::copy("genesis/1");
+  for (int i = 0; i < 10'000; ++i) ASSERT_TRUE(ledger.submit({coin, Bytes::copy(std::to_string(i))}));
+  EXPECT_FALSE(ledger.submit({Bytes::copy("genesis/2"), Bytes::copy("a")}));
+  const Block block{Bytes::copy(ledger.head()), 1, NodeId(1), 0, ledger.waiting(1), {}};
+  EXPECT_FALSE(ledger.add(id_of(block), block, 1));
+  ASSERT_TRUE(ledger.follow(id_of(block), 0));
+  EXPECT_TRUE(ledger.submit({Bytes::copy("genesis/2"), Bytes::copy("a")}));
+  EXPECT_TRUE(ledger.submit({Bytes::copy("genesis/3"), Bytes::copy("b")}));
+}
+
 }  // namespace
 }  // namespace quorate::chain

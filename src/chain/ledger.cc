@@ -13,6 +13,7 @@ Ledger::Ledger() {
   const Block genesis;
   chain_.push_back(id_of(genesis));
   blocks_[chain_.front()] = {genesis, 0, false};
+  ends_.insert(head());
 }
 
 const Ledger::Known* Ledger::find(const std::string& id) const {
@@ -34,6 +35,8 @@ std::optional<std::string> Ledger::add(const std::string& id, Block block, std::
   }
   const Known known{std::move(block), parent->second.weight + weight, parent->second.bad};
   blocks_.emplace(id, known);
+  ends_.erase(parent->first);
+  if (!known.bad) ends_.insert(id);
   return std::nullopt;
 }
 
@@ -45,16 +48,6 @@ std::vector<std::pair<std::string, Block>> Ledger::adopt_orphans(const std::stri
     out.push_back(std::move(at->second));
   }
   orphans_.erase(first, last);
-  return out;
-}
-
-std::vector<std::string> Ledger::ends() const {
-  std::set<std::string> parents;
-  for (const auto& [id, known] : blocks_) parents.insert(known.block.parent.str());
-  std::vector<std::string> out;
-  for (const auto& [id, known] : blocks_) {
-    if (!known.bad && !parents.contains(id)) out.push_back(id);
-  }
   return out;
 }
 
@@ -94,6 +87,8 @@ std::optional<Ledger::Move> Ledger::follow(const std::string& id, std::uint64_t 
       // It spends what is not there, or twice: never again. Back to where the chain was.
       blocks_[next].bad = true;
       for (auto& [other, known] : blocks_) known.bad = known.bad || descends(other, next);
+      std::erase_if(ends_, [&](const std::string& end) { return find(end)->bad; });
+      ends_.insert(head());
       for (auto back = move.applied.rbegin(); back != move.applied.rend(); ++back) undo(find(*back)->block);
       chain_.resize(fork + 1);
       for (auto again = move.undone.rbegin(); again != move.undone.rend(); ++again) {
@@ -128,7 +123,11 @@ bool Ledger::apply(const Block& block) {
     spent_.insert(transaction.spends.str());
     created_.insert(transaction.creates.str());
   }
-  for (const Transaction& transaction : block.transactions) pool_.erase(transaction);
+  // Rival payments with the same coin go too, or they would fill the pool for good.
+  for (const Transaction& transaction : block.transactions) {
+    auto waits = pool_.lower_bound({transaction.spends, {}});
+    while (waits != pool_.end() && waits->spends == transaction.spends) waits = pool_.erase(waits);
+  }
   return true;
 }
 

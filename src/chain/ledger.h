@@ -49,7 +49,8 @@ class Ledger {
 
   [[nodiscard]] std::size_t orphans() const { return waits_for_.size(); }
 
-  [[nodiscard]] std::vector<std::string> ends() const;  // good blocks that none follows
+  // Good blocks that no block follows, or a bad one.
+  [[nodiscard]] std::vector<std::string> ends() const { return {ends_.begin(), ends_.end()}; }
 
   // Follows the chain that ends there, if all its blocks are good; no block below `floor` is undone.
   std::optional<Move> follow(const std::string& id, std::uint64_t floor);
@@ -76,6 +77,7 @@ class Ledger {
   std::multimap<std::string, std::pair<std::string, Block>> orphans_;  // by the parent that is missing
   std::map<std::string, std::string> waits_for_;                       // each orphan's parent
   std::vector<std::string> chain_;                                     // ids by height; genesis first
+  std::set<std::string> ends_;
   std::set<std::string> created_;
   std::set<std::string> spent_;
   std::set<Transaction> pool_;

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <functional>
 
+#include "chain/cheating.h"
 #include "core/codec.h"
 #include "crypto/sha256.h"
 
@@ -57,8 +58,7 @@ class DoubleProducer final : public Delegated {
 
  private:
   void produce(Env& env, chain::Block block, std::uint64_t slot, Out& out) override {
-    chain::Block other = block;
-    ++other.time;
+    chain::Block other = chain::spend_twice(block, slot);
     seal(block, slot, block.height);
     seal(other, slot, other.height);
     publish(env, block, out);
@@ -121,6 +121,15 @@ Delegated::Producers Delegated::elect(const chain::Ledger::Known& upto) const {
 }
 
 void Delegated::delegate(Env& /*env*/, NodeId to, Out& out) {
+  // Each vote spends the one before it. After a restart only the chain knows which that was.
+  for (std::uint64_t height = 1; height <= ledger_.height(); ++height) {
+    for (const auto& each : ledger_.find(ledger_.at(height))->block.transactions) {
+      const auto vote = vote_in(each.creates);
+      if (!vote || vote->voter != settings().self || vote->number < votes_) continue;
+      votes_ = vote->number;
+      last_vote_ = each.creates.str();
+    }
+  }
   const std::string text =
       "vote/" + to_string(settings().self) + "/" + std::to_string(votes_ + 1) + "/" + to_string(to) + "/";
   const std::string coin = text + settings().keys->sign(settings().self, text).str();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "chain/cheating.h"
 #include "core/codec.h"
 #include "crypto/sha256.h"
 
@@ -16,8 +17,17 @@ std::optional<Seal> seal_in(const chain::Block& block) {
   return seal ? std::optional(*seal) : std::nullopt;
 }
 
-std::string signed_block(chain::Block block, std::uint64_t slot) {
-  block.seal = codec::encode(Seal{slot, {}});
+std::vector<NodeId> slashed_upto(const chain::Block& block) {
+  return seal_in(block).value_or(Seal()).slashed;
+}
+
+bool among(const std::vector<NodeId>& nodes, NodeId node) {
+  return std::ranges::find(nodes, node) != nodes.end();
+}
+
+std::string signed_block(chain::Block block, Seal seal) {
+  seal.signature = {};
+  block.seal = codec::encode(seal);
   return "block" + codec::encode(block).str();
 }
 std::string signed_vote(Vote vote) {
@@ -39,8 +49,7 @@ class Equivocator final : public ProofOfStake {
 
  private:
   void propose(Env& env, chain::Block block, std::uint64_t slot, Out& out) override {
-    chain::Block other = block;
-    ++other.time;
+    chain::Block other = chain::spend_twice(block, slot);
     seal(block, slot);
     seal(other, slot);
     publish(env, block, out);
@@ -83,8 +92,12 @@ NodeId ProofOfStake::proposer(const chain::Ledger::Known& parent, std::uint64_t 
   const std::string drawn = crypto::sha256(chain::id_of(seed->block) + std::to_string(slot));
   std::uint64_t ticket = 0;
   for (std::size_t i = 0; i < 8; ++i) ticket = ticket << 8U | static_cast<unsigned char>(drawn[i]);
-  ticket %= all_stake();
+  const auto slashed = slashed_upto(parent.block);
+  std::uint64_t tickets = all_stake();
+  for (const NodeId node : slashed) tickets -= stake(node);
+  ticket %= std::max<std::uint64_t>(tickets, 1);
   for (const NodeId node : settings().members) {
+    if (among(slashed, node)) continue;
     if (ticket < stake(node)) return node;
     ticket -= stake(node);
   }
@@ -92,7 +105,14 @@ NodeId ProofOfStake::proposer(const chain::Ledger::Known& parent, std::uint64_t 
 }
 
 void ProofOfStake::seal(chain::Block& block, std::uint64_t slot) const {
-  block.seal = codec::encode(Seal{slot, settings().keys->sign(block.producer, signed_block(block, slot))});
+  Seal seal{slot, {}, slashed_upto(ledger_.find(block.parent.str())->block), {}};
+  for (const auto& [node, proof] : convicted_) {
+    if (node == block.producer || among(seal.slashed, node)) continue;
+    seal.slashed.push_back(node);
+    seal.proofs.push_back(proof);
+  }
+  seal.signature = settings().keys->sign(block.producer, signed_block(block, seal));
+  block.seal = codec::encode(seal);
 }
 
 bool ProofOfStake::counts(const chain::Block& block, const chain::Ledger::Known& parent) {
@@ -100,8 +120,13 @@ bool ProofOfStake::counts(const chain::Block& block, const chain::Ledger::Known&
   if (!seal || (slot_ != 0 && seal->slot > slot_ + 1)) return false;
   const auto before = seal_in(parent.block);
   if (before && seal->slot <= before->slot) return false;
-  return block.producer == proposer(parent, seal->slot) &&
-         settings().keys->verify(block.producer, signed_block(block, seal->slot), seal->signature);
+  auto slashed = slashed_upto(parent.block);
+  for (const Evidence& proof : seal->proofs) {
+    if (among(slashed, proof.one.validator) || !valid(proof)) return false;
+    slashed.push_back(proof.one.validator);
+  }
+  return seal->slashed == slashed && block.producer == proposer(parent, seal->slot) &&
+         settings().keys->verify(block.producer, signed_block(block, *seal), seal->signature);
 }
 
 void ProofOfStake::tick(Env& env, Out& out) {
@@ -109,14 +134,14 @@ void ProofOfStake::tick(Env& env, Out& out) {
   const auto length = static_cast<std::uint64_t>(settings().round_trip * round_trips_a_slot / 1ms);
   const std::uint64_t slot = now / length;
   if (++turns_ % 20 == 0) {
-    if (last_) to_all(chain::Word{codec::encode(Word(*last_))}, out);
+    if (last_) to_all(chain::Word{codec::encode(Word(*last_))}, out, {}, last_durable_);
     catch_up(env, out);
   }
   if (slot <= slot_) return;
   slot_ = slot;
   const auto* parent = ledger_.find(ledger_.head());
   const auto before = seal_in(parent->block);
-  if (slashed_.contains(settings().self) || proposer(*parent, slot) != settings().self) return;
+  if (proposer(*parent, slot) != settings().self) return;
   if (!before || before->slot < slot) propose(env, next_block(now), slot, out);
 }
 
@@ -155,6 +180,11 @@ bool ProofOfStake::valid(const Vote& vote) const {
          settings().keys->verify(vote.validator, signed_vote(vote), vote.signature);
 }
 
+bool ProofOfStake::valid(const Evidence& evidence) const {
+  return evidence.one.validator == evidence.other.validator && contradict(evidence.one, evidence.other) &&
+         valid(evidence.one) && valid(evidence.other);
+}
+
 void ProofOfStake::changed(Env& env, Out& out) {
   const std::uint64_t height = ledger_.height() / epoch * epoch;
   if (height == 0 || (last_ && last_->target.height >= height)) return;
@@ -188,14 +218,14 @@ void ProofOfStake::heard(Env& env, NodeId from, const Bytes& word, Out& out) {
         std::ranges::any_of(known, [&](const Vote& each) { return each.signature == vote->signature; });
     if (!old && valid(*vote)) take(env, *vote, out);
   } else if (const auto* evidence = std::get_if<Evidence>(&*said)) {
-    if (valid(evidence->one) && valid(evidence->other)) convict(*evidence, out);
+    if (!convicted_.contains(evidence->one.validator) && valid(*evidence)) convict(*evidence, out);
   } else {
     // All votes are kept, as all blocks are: whoever was away sees for itself what became final.
     const std::uint64_t lowest = std::get<AskVotes>(*said).height;
     for (const auto& [node, votes] : votes_) {
       for (const Vote& each : votes) {
         if (each.target.height >= lowest && each.target.height <= lowest + 8 * epoch)
-          out.send(from, chain::Word{codec::encode(Word(each))});
+          out.send(from, chain::Word{codec::encode(Word(each))}, last_durable_);
       }
     }
   }
@@ -215,8 +245,7 @@ void ProofOfStake::take(Env& env, const Vote& vote, Out& out) {
 }
 
 void ProofOfStake::convict(const Evidence& evidence, Out& out) {
-  if (evidence.one.validator != evidence.other.validator || !contradict(evidence.one, evidence.other)) return;
-  if (!slashed_.insert(evidence.one.validator).second) return;
+  if (!convicted_.try_emplace(evidence.one.validator, evidence).second) return;
   out.emit(chain::Slashed{evidence.one.validator});
   to_all(chain::Word{codec::encode(Word(evidence))}, out);
 }

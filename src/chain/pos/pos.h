@@ -18,12 +18,6 @@
 
 namespace quorate::pos {
 
-struct Seal {
-  std::uint64_t slot = 0;
-  Bytes signature;  // of the block without it
-};
-BOOST_DESCRIBE_STRUCT(Seal, (), (slot, signature))
-
 struct Checkpoint {
   std::uint64_t height = 0;
   Bytes id;
@@ -48,6 +42,14 @@ BOOST_DESCRIBE_STRUCT(Vote, (), (validator, source, target, signature))
 BOOST_DESCRIBE_STRUCT(Evidence, (), (one, other))
 BOOST_DESCRIBE_STRUCT(AskVotes, (), (height))
 using Word = std::variant<Vote, Evidence, AskVotes>;
+
+struct Seal {
+  std::uint64_t slot = 0;
+  Bytes signature;               // of the block without it
+  std::vector<NodeId> slashed;   // on this chain, in the order of their proofs
+  std::vector<Evidence> proofs;  // against those that this block adds
+};
+BOOST_DESCRIBE_STRUCT(Seal, (), (slot, signature, slashed, proofs))
 
 class ProofOfStake : public chain::Follower {
  public:
@@ -77,13 +79,14 @@ class ProofOfStake : public chain::Follower {
   void justify(Env& env, Out& out);
   void catch_up(Env& env, Out& out);
   [[nodiscard]] bool valid(const Vote& vote) const;
+  [[nodiscard]] bool valid(const Evidence& evidence) const;
 
   std::uint64_t slot_ = 0;  // now
   std::map<NodeId, std::vector<Vote>> votes_;
   std::map<std::pair<Checkpoint, Checkpoint>, std::set<NodeId>> links_;
   std::set<Checkpoint> justified_;
   Checkpoint final_;
-  std::set<NodeId> slashed_;
+  std::map<NodeId, Evidence> convicted_;
   std::optional<Vote> last_;  // this node's own: it contradicts none before it
   Ticket last_durable_;
   std::uint64_t turns_ = 0;

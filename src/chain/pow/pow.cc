@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <limits>
+#include <utility>
 
 #include "core/codec.h"
 
@@ -45,12 +46,22 @@ class SecretMiner final : public ProofOfWork {
     return false;
   }
   void tick(Env& env, Out& out) override {
+    if (!std::exchange(paid_, true)) pay(out);
     const std::uint64_t own = ledger_.find(ledger_.head())->weight;
     if (!shown_ && theirs_.height > depth() + 1 && own > theirs_.weight) {
       shown_ = true;
       to_all(chain::Hello{Bytes::copy(ledger_.head())}, out);
     }
     ProofOfWork::tick(env, out);
+  }
+  // The public chain pays a merchant. The secret one gives the same coin back.
+  void pay(Out& out) {
+    const Bytes coin = Bytes::copy("genesis/cheat");
+    ledger_.submit({coin, Bytes::copy("back")});
+    for (const NodeId node : settings().members) {
+      if (std::ranges::find(friends_, node) == friends_.end())
+        out.send(node, chain::NewTransaction{{coin, Bytes::copy("merchant")}});
+    }
   }
   const std::vector<NodeId>& audience() const override { return shown_ ? settings().members : friends_; }
 
@@ -60,6 +71,7 @@ class SecretMiner final : public ProofOfWork {
   };
   std::vector<NodeId> friends_;
   End theirs_;
+  bool paid_ = false;
   bool shown_ = false;
 };
 
