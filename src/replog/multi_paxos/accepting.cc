@@ -32,7 +32,8 @@ void MultiPaxos::on(Context& c, NodeId from, const Prepare& m) {
     set_leader(c, NodeId());
     arm_election(c, patience_);
   }
-  Promise promise{m.ballot, m.from, {}, {}, acceptor_.decided(), acceptor_.highest_round()};
+  note_quorum(c, m.quorum);
+  Promise promise{m.ballot, m.from, {}, {}, acceptor_.decided(), acceptor_.highest_round(), smallest_quorum_};
   promise.accepted = acceptor_.votes_from(m.from, settings_.max_batch_bytes, promise.upto);
   if (phase_ == Phase::follower) arm_election(c, patience_);  // who asks for the next part is not silent
   send(c, from, std::move(promise), flush(c));

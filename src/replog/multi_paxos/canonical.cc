@@ -79,6 +79,7 @@ void MultiPaxos::canonical(Canonical& to) const {
   to.encoded(std::vector<Index>(void_changes_.begin(), void_changes_.end()));
   for (const Index each : {configured_, cut_, taken_up_, regained_at_.value_or(Index()), executed_})
     to.add(each);
+  to.number(smallest_quorum_);
   to.number((remember_initial_ ? 1U : 0U) + (lost_ ? 2U : 0U) + (regained_at_ ? 4U : 0U) +
             (restoring_ ? 8U : 0U) + (election_timer_at_ ? 16U : 0U) +
             (learning_until_ && to.now() < *learning_until_ ? 32U : 0U));

@@ -109,7 +109,7 @@ void MultiPaxos::take_up(Context& c) {
 
 void MultiPaxos::use_configuration() {
   voters_ = membership().voters();
-  quorums_ = Quorums::of(voters_.size(), options_.accept_quorum);
+  quorums_ = Quorums::of(voters_.size(), options_.accept_quorum, smallest_quorum_);
 }
 
 void MultiPaxos::rebuild_peers(Instant now) {

@@ -51,16 +51,18 @@ struct Prepare {  // phase 1a, for all slots from `from` on
   static constexpr const char* name = "Prepare";
   Ballot ballot;
   Index from;
-  Ballot handed_over = {};  // by the leader of this ballot: its lease is no objection
+  Ballot handed_over = {};   // by the leader of this ballot: its lease is no objection
+  std::uint64_t quorum = 0;  // of phase 2 in this ballot; 0: a majority
 };
 struct Promise {  // phase 1b
   static constexpr const char* name = "Promise";
   Ballot ballot;
   Index from;
-  std::vector<Vote> accepted;  // all there is in slots from `from` on, ascending
-  Index upto;                  // none; or only up to this slot: ask for the rest
-  Index decided;               // votes up to this slot are for what was chosen there
-  Epoch round = {};            // the highest that the sender knows
+  std::vector<Vote> accepted;         // all there is in slots from `from` on, ascending
+  Index upto;                         // none; or only up to this slot: ask for the rest
+  Index decided;                      // votes up to this slot are for what was chosen there
+  Epoch round = {};                   // the highest that the sender knows
+  std::uint64_t smallest_quorum = 0;  // of any ballot that the sender has heard of; 0: a majority
 };
 struct Preempted {  // a higher ballot is promised
   static constexpr const char* name = "Preempted";
@@ -142,8 +144,8 @@ using Message = std::variant<Poll, PollReply, Prepare, Promise, Preempted, Accep
 
 BOOST_DESCRIBE_STRUCT(Poll, (), (ballot, decided))
 BOOST_DESCRIBE_STRUCT(PollReply, (), (ballot, willing, promised, decided, taken_up))
-BOOST_DESCRIBE_STRUCT(Prepare, (), (ballot, from, handed_over))
-BOOST_DESCRIBE_STRUCT(Promise, (), (ballot, from, accepted, upto, decided, round))
+BOOST_DESCRIBE_STRUCT(Prepare, (), (ballot, from, handed_over, quorum))
+BOOST_DESCRIBE_STRUCT(Promise, (), (ballot, from, accepted, upto, decided, round, smallest_quorum))
 BOOST_DESCRIBE_STRUCT(Preempted, (), (promised))
 BOOST_DESCRIBE_STRUCT(Accept, (), (ballot, values, decided))
 BOOST_DESCRIBE_STRUCT(Accepted, (), (ballot, first, last))

@@ -48,6 +48,8 @@ MultiPaxos::MultiPaxos(const replicated_log::Settings& settings, Options options
     remember_initial_ = !recovered.snapshot;
   }
   lost_ = recovered.records.contains(lost_key);
+  if (const auto it = recovered.records.find(quorum_key); it != recovered.records.end())
+    smallest_quorum_ = codec::decode<std::uint64_t>(it->second).value_or(1);  // 1 is always safe
   if (auto wrong = acceptor_.recover(recovered)) {
     fault_ = std::move(*wrong);
     return;

@@ -29,8 +29,7 @@
 namespace quorate::multi_paxos {
 
 struct Options {
-  std::size_t accept_quorum =
-      0;  // so many acceptors choose a value; 0: a majority. Equal at all nodes, for good
+  std::size_t accept_quorum = 0;            // so many acceptors choose this leader's values; 0: a majority
   std::size_t max_open_bytes = 64U << 20U;  // proposed or waiting to be, and not decided
   std::size_t max_ahead_bytes = 1U << 20U;  // accepted behind a gap
   std::size_t max_reads = 65'536;           // of this node's host, without an answer
@@ -150,6 +149,7 @@ class MultiPaxos {
   void prepare(Context& c, Ballot ballot, Ballot handed_over);
   void ask_for_promises(Context& c);
   void ask_for_promise(Context& c, NodeId of, Index from);
+  void note_quorum(Context& c, std::uint64_t quorum);
   void promised_by(Context& c, NodeId who);
   bool take_report(Context& c, std::vector<Vote>& votes, Index decided);
   [[nodiscard]] bool prepared() const;
@@ -260,6 +260,7 @@ class MultiPaxos {
   bool remember_initial_ = false;
   std::vector<NodeId> voters_;
   Quorums quorums_;
+  std::uint64_t smallest_quorum_ = 0;  // see quorums.h
 
   bool lost_ = false;                 // votes, with a damaged log: it promises nothing
   std::optional<Index> regained_at_;  // until it has all that was decided up to there

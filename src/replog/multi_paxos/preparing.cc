@@ -5,6 +5,7 @@
 
 #include "core/codec.h"
 #include "replog/multi_paxos/multi_paxos.h"
+#include "replog/multi_paxos/records.h"
 #include "replog/multi_paxos/sound.h"
 
 namespace quorate::multi_paxos {
@@ -17,6 +18,7 @@ void MultiPaxos::prepare(Context& c, Ballot ballot, Ballot handed_over) {
   promisers_.clear();
   told_upto_.clear();
   reported_.clear();
+  note_quorum(c, options_.accept_quorum);
   acceptor_.promise(ballot);
   set_leader(c, NodeId());
   flush(c);
@@ -41,7 +43,14 @@ void MultiPaxos::ask_for_promises(Context& c) {
 
 // Held until the own promise is durable: a ballot that went out must not be begun again after a restart.
 void MultiPaxos::ask_for_promise(Context& c, NodeId of, Index from) {
-  send(c, of, Prepare{ballot_, from, handed_over_}, promise_ticket_);
+  send(c, of, Prepare{ballot_, from, handed_over_, options_.accept_quorum}, promise_ticket_);
+}
+
+void MultiPaxos::note_quorum(Context& c, std::uint64_t quorum) {
+  if (quorum == 0 || (smallest_quorum_ != 0 && smallest_quorum_ <= quorum)) return;
+  smallest_quorum_ = quorum;
+  (void)c.out.persist({PutRecord{quorum_key, codec::encode(quorum)}});  // a promise waits for all before it
+  use_configuration();
 }
 
 bool MultiPaxos::prepared() const {
@@ -53,6 +62,7 @@ void MultiPaxos::on(Context& c, NodeId from, Promise& m) {
   const bool asked = phase_ == Phase::preparing || phase_ == Phase::leading;
   if (!asked || m.ballot != ballot_ || promisers_.contains(from) || !sound(m, acceptor_.decided())) return;
   acceptor_.heard_of(m.round);
+  note_quorum(c, m.smallest_quorum);
   if (m.round > ballot_.round && m.decided > acceptor_.decided()) {
     stand_down(c, NodeId());  // as in on(Learned)
     return learn(c, from);

@@ -20,6 +20,9 @@ inline constexpr const char* initial_key = "multi_paxos/initial";
 // The node's log was damaged, and it forgot votes: of ballots below this round (rejoin.cc).
 inline constexpr const char* lost_key = "multi_paxos/lost";  // Epoch
 
+// The smallest quorum of phase 2 that a proposer has named (quorums.h). Missing: all named a majority.
+inline constexpr const char* quorum_key = "multi_paxos/quorum";  // std::uint64_t
+
 // A Vote in a slot behind a gap.
 inline constexpr std::string_view ahead_prefix = "multi_paxos/slot/";
 inline RecordKey ahead_key(Index slot) { return std::string(ahead_prefix) + to_string(slot); }

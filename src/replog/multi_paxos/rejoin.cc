@@ -48,12 +48,16 @@ std::expected<std::vector<Write>, std::string> rejoin(NodeId self, const std::ma
   if (!members || !valid(*members)) return std::unexpected("it is not recorded who the members are");
   const auto voters = members->voters();
   const bool votes = std::ranges::binary_search(voters, self);
-  if (votes && voters.size() - 1 < Quorums::of(voters.size(), 0).phase1)
+  const auto small = records.find(quorum_key);
+  const std::uint64_t quorum =
+      small == records.end() ? 0 : codec::decode<std::uint64_t>(small->second).value_or(1);
+  if (votes && voters.size() - 1 < Quorums::of(voters.size(), quorum).phase1)
     return std::unexpected("without this node there is no quorum that could bring it what it lost");
 
   const Epoch refused = std::max(promised.round, prefix.round).next();
   std::vector<Write> writes{PutRecord{promised_key, codec::encode(Ballot{refused, NodeId()})},
                             PutRecord{lost_key, codec::encode(refused)}};
+  if (quorum != 0) writes.emplace_back(PutRecord{quorum_key, codec::encode(quorum)});
   if (!state || state->index.none()) {
     writes.emplace_back(PutRecord{initial_key, codec::encode(*members)});
   } else {
