@@ -33,6 +33,8 @@ void ChandraToueg::step(Env& env, const Input<Message, Request>& input, Out& out
         std::visit([&](const auto& m) { on(env, received->from, m, out); }, *content);
     } else if (const auto* receipt = std::get_if<Receipt>(&received->message)) {
       links_.receive(received->from, *receipt);
+    } else {
+      gossip_.told(received->from, std::get<Heartbeat>(received->message).suspected);
     }
   } else if (std::holds_alternative<TimerFired>(input)) {
     tick(env, out);
@@ -119,7 +121,9 @@ void ChandraToueg::look(Env& env, Out& out) {
       estimate_ = proposal->second;
       adopted_ = round_;
       answer(env, true, out);
-    } else if (!coordinates() && detector_->suspects(coordinator(round_), env.now)) {
+    } else if (!coordinates() &&
+               (detector_settings_.weak ? gossip_.suspects(coordinator(round_))
+                                        : detector_->suspects(coordinator(round_), env.now))) {
       answer(env, false, out);
     } else {
       return;
@@ -146,8 +150,11 @@ void ChandraToueg::on(Env& env, NodeId /*from*/, const Decide& m, Out& out) { de
 void ChandraToueg::tick(Env& env, Out& out) {
   const bool waits = links_.resend(env, settings_.round_trip * 2, out);
   if (!decided_) {
+    Heartbeat heartbeat;
+    if (detector_settings_.weak) heartbeat.suspected = detector_->weakened(settings_.self, env.now);
+    gossip_.told(settings_.self, heartbeat.suspected);
     for (const NodeId node : settings_.members) {
-      if (node != settings_.self) out.send(node, Heartbeat{});
+      if (node != settings_.self) out.send(node, heartbeat);
     }
   }
   if (!decided_ || waits) out.set_timer(heartbeat_timer, env.now + detector_settings_.interval);
@@ -186,6 +193,8 @@ std::unique_ptr<agreement::Protocol> make_chandra_toueg(const agreement::Setting
   detector::Settings detector{.interval = settings.round_trip, .timeout = settings.round_trip * 4};
   if (const auto named = settings.options.find("detector"); named != settings.options.end())
     detector.kind = detector::parse(named->second).value_or(detector.kind);
+  if (const auto named = settings.options.find("completeness"); named != settings.options.end())
+    detector.weak = named->second == "weak";
   return std::make_unique<Erased<ChandraToueg>>(std::in_place, settings, detector);
 }
 

@@ -67,6 +67,7 @@ class ChandraToueg {
   agreement::Settings settings_;
   detector::Settings detector_settings_;
   std::optional<detector::Detector> detector_;
+  detector::Gossip gossip_;  // in use where the detector is weak
   PerfectLinks<Content> links_;
   std::deque<Content> to_self_;
 

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <variant>
+#include <vector>
 
 #include <boost/describe.hpp>
 
@@ -45,8 +46,9 @@ using Content = std::variant<Estimate, Proposal, Ack, Nack, Decide>;  // of a Pa
 
 struct Heartbeat {  // may be lost
   static constexpr const char* name = "Heartbeat";
+  std::vector<NodeId> suspected = {};  // by a weakly complete detector
 };
-BOOST_DESCRIBE_STRUCT(Heartbeat, (), ())
+BOOST_DESCRIBE_STRUCT(Heartbeat, (), (suspected))
 using Message = std::variant<Heartbeat, Parcel<Content>, Receipt>;
 
 }  // namespace quorate::chandra_toueg

@@ -75,4 +75,14 @@ double Detector::phi(const View& view, Instant now) const {
   return later > 0 ? -std::log10(later) : 400;  // beyond what a double can tell
 }
 
+std::vector<NodeId> Detector::weakened(NodeId self, Instant now) const {
+  std::vector<NodeId> suspected;
+  for (auto next = views_.upper_bound(self); suspected.size() < views_.size(); ++next) {
+    if (next == views_.end()) next = views_.begin();
+    if (!suspects(next->second, now)) break;
+    suspected.push_back(next->first);
+  }
+  return suspected;
+}
+
 }  // namespace quorate::detector

@@ -35,6 +35,7 @@ struct Settings {
   Duration interval = 10ms;  // between two heartbeats
   Duration timeout = 40ms;   // at first, and until phi has seen enough
   double threshold = 8;      // of phi
+  bool weak = false;         // the protocol may use only `weakened`
 };
 
 class Detector {
@@ -43,6 +44,9 @@ class Detector {
 
   void heard(NodeId from, Instant now);
   [[nodiscard]] bool suspects(NodeId node, Instant now) const;
+  // The suspects that follow `self` in the ring of ids, up to the first trusted node. So in the end exactly
+  // one living node reports each crash: weak completeness.
+  [[nodiscard]] std::vector<NodeId> weakened(NodeId self, Instant now) const;
   // How sure it is, on phi's scale: -log10 of the chance that a living node is silent for so long.
   [[nodiscard]] double phi(NodeId node, Instant now) const;
   [[nodiscard]] std::uint64_t mistakes() const { return mistakes_; }  // suspicions that ended

@@ -147,6 +147,12 @@ std::set<std::string> outcomes(const char* name, arena::Setup setup, const std::
   return seen;
 }
 
+TEST(Arena, AWeakDetectorIsEnoughForChandraAndToueg) {
+  arena::Setup setup = of_seed(1, borne_by(*registry::find_standalone("chandra_toueg")));
+  setup.options = {{"completeness", "weak"}};
+  EXPECT_THAT(outcomes("chandra_toueg", setup, "termination", 100), testing::ElementsAre(""));
+}
+
 TEST(Arena, OneTraitorTooManyWins) {
   struct Case {
     const char* protocol;
