@@ -5,4 +5,5 @@ import links  # noqa: F401
 import membership  # noqa: F401
 import power  # noqa: F401
 import processes  # noqa: F401
+import protocols  # noqa: F401
 from harm import BACKDROPS, BESIDE, FAULTS, LOSING, OF_DISKS, NoEffect  # noqa: F401
