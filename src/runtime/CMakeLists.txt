@@ -3,3 +3,4 @@ quorate_library(runtime SOURCES holdings.cc identity.cc keys.cc keyspace.cc log_
                         Threads::Threads)
 quorate_test(runtime SOURCES holdings_test.cc identity_test.cc keys_test.cc node_fit_test.cc node_test.cc removed_test.cc restore_test.cc time_slice_test.cc timers_test.cc
              DEPENDS quorate_runtime)
+quorate_test(participants SOURCES hosted_protocol_test.cc DEPENDS quorate_runtime quorate_standalone)

@@ -19,6 +19,7 @@
 #include "core/rng.h"
 #include "models/model.h"
 #include "replica/replica.h"
+#include "runtime/participant.h"
 #include "storage/engine.h"
 #include "storage/rocks_engine.h"
 
@@ -49,7 +50,7 @@ struct KeyspaceConfig {
 // Never zero: zero is the links' own.
 [[nodiscard]] KeyspaceId keyspace_id(const std::string& name);
 
-class Keyspace final : private replica::Host {
+class Keyspace final : public Participant, private replica::Host {
  public:
   Keyspace(Node& node, KeyspaceConfig config, std::unique_ptr<storage::EngineHome> home,
            std::unique_ptr<storage::Engine> live, Recovered recovered, std::uint64_t seed);
@@ -87,14 +88,14 @@ class Keyspace final : private replica::Host {
   void on_leader_changed(std::function<void()> call) { leader_observer_ = std::move(call); }
 
   // For the node.
-  void start();
-  void receive(NodeId from, const Bytes& frame);
-  void timer(TimerId id);
-  void persisted(Ticket upto);
-  void tend();        // now and then
-  void checkpoint();  // what this keyspace holds of the log is to be cut
-  bool turn();        // proposes what came in; true if there is more to do at once
-  void close();
+  void start() override;
+  void receive(NodeId from, const Bytes& frame) override;
+  void timer(TimerId id) override;
+  void persisted(Ticket upto) override;
+  void tend();           // now and then
+  void checkpoint();     // what this keyspace holds of the log is to be cut
+  bool turn() override;  // proposes what came in; true if there is more to do at once
+  void close() override;
 
  private:
   template <class F>

@@ -80,7 +80,7 @@ Node::Node(boost::asio::io_context& context, DataDirectory directory, NodeConfig
       compactor_(std::make_unique<boost::asio::thread_pool>(1)) {}
 
 Node::~Node() {
-  for (auto& [id, keyspace] : keyspaces_) keyspace->close();
+  for (auto& [id, participant] : participants_) participant->close();
   cancel_compaction_ = true;
   slow_->join();
   compactor_->join();
@@ -139,7 +139,7 @@ std::expected<void, std::string> Node::recover() {
   writer_ = std::make_unique<LogWriter>(
       context_, std::move(opened->wal),
       [this](const LogWriter::Durable& durable) {
-        for (const auto& [id, ticket] : durable) keyspaces_.at(id)->persisted(ticket);
+        for (const auto& [id, ticket] : durable) participants_.at(id)->persisted(ticket);
       },
       [this](const std::string& reason) { halt(reason); });
 
@@ -153,8 +153,9 @@ std::expected<void, std::string> Node::recover() {
         add_keyspace(std::move(keyspace), std::move(opened->keyspaces[id]), std::move(states->at(id)));
     if (!added) return added;
   }
+  if (auto added = add_participants(opened->keyspaces); !added) return added;
   update_peers();
-  for (auto& [id, keyspace] : keyspaces_) keyspace->start();
+  for (auto& [id, participant] : participants_) participant->start();
   watch_space(false);
   tend();
   return {};
@@ -237,6 +238,19 @@ std::expected<void, std::string> Node::add_keyspace(KeyspaceConfig config, Recov
   return {};
 }
 
+std::expected<void, std::string> Node::add_participants(std::map<KeyspaceId, Recovered>& recovered) {
+  for (const auto& [id, keyspace] : keyspaces_) participants_[id] = keyspace.get();
+  for (const auto& each : std::exchange(config_.participants, {})) {
+    const KeyspaceId id = keyspace_id(each.name);
+    if (participants_.contains(id))
+      return std::unexpected("participant '" + each.name +
+                             "': a keyspace or another participant has that name");
+    if (keyspaces_.empty()) memberships_[id] = first_membership(config_.identity);
+    participants_[id] = others_.emplace_back(each.make(*this, id, std::move(recovered[id]))).get();
+  }
+  return {};
+}
+
 Keyspace* Node::keyspace(const std::string& name) {
   const auto found = keyspaces_.find(keyspace_id(name));
   return found == keyspaces_.end() ? nullptr : found->second.get();
@@ -250,7 +264,7 @@ std::expected<void, std::string> Node::run() {
     end_turn();
   }
   peers_.flush();
-  for (auto& [id, keyspace] : keyspaces_) keyspace->close();
+  for (auto& [id, participant] : participants_) participant->close();
   if (halted_) return std::unexpected(*halted_);
   flush_states();
   return {};
@@ -281,8 +295,8 @@ void Node::wait_for_input() {
 void Node::fire_timers() {
   const Instant moment = now();
   while (auto due = timers_.take_due(moment)) {
-    if (const auto keyspace = keyspaces_.find(due->first); keyspace != keyspaces_.end()) {
-      keyspace->second->timer(due->second);
+    if (const auto found = participants_.find(due->first); found != participants_.end()) {
+      found->second->timer(due->second);
     }
   }
 }
@@ -292,7 +306,7 @@ void Node::end_turn() {
   constexpr int rounds = 4;  // what waited for the log may write to it again
   for (int round = 0; round < rounds; ++round) {
     busy_ = false;
-    for (auto& [id, keyspace] : keyspaces_) busy_ |= keyspace->turn();
+    for (auto& [id, participant] : participants_) busy_ |= participant->turn();
     peers_.flush();
     if (!writer_->submit()) return watch_space_as_the_log_grows();
   }

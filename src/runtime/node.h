@@ -78,6 +78,7 @@ struct NodeConfig {
   std::chrono::milliseconds tend_interval{500};  // between two looks at log and disk
   net::PeersConfig links;                        // limits and intervals; identity is filled in
   std::vector<KeyspaceConfig> keyspaces;
+  std::vector<ParticipantConfig> participants = {};  // beside the keyspaces
 };
 
 class Node final : private net::PeersHandler {
@@ -154,6 +155,7 @@ class Node final : private net::PeersHandler {
   std::expected<storage::Wal::Opened, std::string> open_log(const storage::WalConfig& log);
   std::expected<States, std::string> open_states(storage::Wal::Opened& log, const storage::WalConfig& config);
   std::expected<void, std::string> add_keyspace(KeyspaceConfig config, Recovered recovered, State state);
+  std::expected<void, std::string> add_participants(std::map<KeyspaceId, Recovered>& recovered);
   // node_fit.cc
   [[nodiscard]] std::expected<void, std::string> check_keyspaces(
       const std::map<KeyspaceId, Recovered>& recovered) const;
@@ -200,6 +202,8 @@ class Node final : private net::PeersHandler {
   std::unique_ptr<storage::Disk> log_disk_;
   std::unique_ptr<LogWriter> writer_;
   std::map<KeyspaceId, std::unique_ptr<Keyspace>> keyspaces_;
+  std::vector<std::unique_ptr<Participant>> others_;
+  std::map<KeyspaceId, Participant*> participants_;  // keyspaces and others
   std::map<KeyspaceId, Membership> memberships_;
   std::vector<std::string> protocols_;       // that this program has
   std::map<NodeId, net::Hosted> hosted_by_;  // as last told

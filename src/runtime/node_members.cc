@@ -49,7 +49,7 @@ void Node::update_peers() {
 void Node::received(NodeId from, KeyspaceId keyspace, Bytes frame) {
   if (std::exchange(links_unchecked_, false) && peers_.check_keys())
     return;  // it may have come by a closed one
-  if (const auto found = keyspaces_.find(keyspace); found != keyspaces_.end())
+  if (const auto found = participants_.find(keyspace); found != participants_.end())
     found->second->receive(from, frame);
 }
 

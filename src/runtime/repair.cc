@@ -67,7 +67,11 @@ std::expected<void, std::string> Node::begin_log_anew(const storage::WalConfig& 
   }
   std::map<KeyspaceId, std::vector<Write>> contents;
   for (const auto& [id, records] : kept) {
-    const auto id_of = [](const KeyspaceConfig& each) { return keyspace_id(each.name); };
+    const auto id_of = [](const auto& each) { return keyspace_id(each.name); };
+    if (std::ranges::count(config_.participants, id, id_of) != 0) {  // records are all that it has
+      for (const auto& [key, value] : records) contents[id].emplace_back(PutRecord{key, value});
+      continue;
+    }
     const auto keyspace = std::ranges::find(config_.keyspaces, id, id_of);
     if (keyspace == config_.keyspaces.end())
       return refuse("it also holds a keyspace that is not configured, of id " + to_string(id));
