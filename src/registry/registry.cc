@@ -1,11 +1,13 @@
 #include "registry/registry.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 #include <vector>
 
 #include "agreement/paxos/paxos.h"
 #include "agreement/paxos/witness.h"
+#include "registry/options.h"
 #include "replog/hotstuff/hotstuff.h"
 #include "replog/multi_paxos/multi_paxos.h"
 #include "replog/multi_paxos/witness.h"
@@ -124,6 +126,18 @@ std::expected<const Descriptor*, std::string> find(std::string_view name) {
     known += protocol.name;
   }
   return std::unexpected("unknown protocol \"" + std::string(name) + "\"; there are: " + known);
+}
+
+std::expected<Descriptor, std::string> with_options(Descriptor protocol,
+                                                    const std::map<std::string, std::uint64_t>& options) {
+  for (const auto& [name, value] : options) {
+    if (protocol.name != "multi_paxos" || name != "accept_quorum") {
+      return std::unexpected("the protocol " + std::string(protocol.name) + " has no option \"" + name +
+                             "\"; there is only accept_quorum, of multi_paxos");
+    }
+    protocol.make = std::bind_front(multi_paxos::make_with, multi_paxos::Options{.accept_quorum = value});
+  }
+  return protocol;
 }
 
 const char* to_string(Family family) {

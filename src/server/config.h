@@ -53,15 +53,16 @@ struct Keyspace {
   std::vector<std::string> client_urls;      // where clients reach it; by default what it listens on
   Duration heartbeat = 30ms;
   Duration election_timeout = 180ms;
-  std::uint64_t flush_after_entries = 100'000;  // applied between two flushes of the state
-  std::uint64_t cache_bytes = 0;                // of the state engine; 0: by the memory there is
-  Duration compaction_period{};                 // keep so much history; 0: all
-  std::int64_t compaction_revisions = 0;        // keep so many revisions; 0: all
-  Duration audit_period{};                      // the whole state is read and checked so often; 0: never
-  bool audit_at_start = false;                  // and before clients are served
-  std::uint64_t quota = 0;                      // bytes of keys and values in all kept revisions; 0: no bound
-  std::optional<tls::Settings> tls;             // of what listens with https
-  std::string make_certificate;                 // a directory: make a certificate for it there; empty: no
+  std::map<std::string, std::uint64_t> options = {};  // the protocol's own
+  std::uint64_t flush_after_entries = 100'000;        // applied between two flushes of the state
+  std::uint64_t cache_bytes = 0;                      // of the state engine; 0: by the memory there is
+  Duration compaction_period{};                       // keep so much history; 0: all
+  std::int64_t compaction_revisions = 0;              // keep so many revisions; 0: all
+  Duration audit_period{};           // the whole state is read and checked so often; 0: never
+  bool audit_at_start = false;       // and before clients are served
+  std::uint64_t quota = 0;           // bytes of keys and values in all kept revisions; 0: no bound
+  std::optional<tls::Settings> tls;  // of what listens with https
+  std::string make_certificate;      // a directory: make a certificate for it there; empty: no
   // Limits on clients.
   std::uint64_t max_request_bytes = 3U << 19U;
   std::uint32_t max_txn_ops = 128;

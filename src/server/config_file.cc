@@ -220,6 +220,12 @@ Keyspace read_keyspace(Section& section, const KnownNames& known) {
   keyspace.audit_period = section.duration("audit_period", 0s, 0s, 100'000h);
   keyspace.audit_at_start = section.flag("audit_at_start", false);
   keyspace.strict_reconfiguration = section.flag("strict_reconfiguration", true);
+  if (auto table = section.table("options")) {
+    for (const auto& option : table->raw()) {
+      const std::string name(option.first.str());
+      keyspace.options[name] = table->number(name, 0, 0, INT32_MAX);
+    }
+  }
   read_users(section, keyspace);
   read_client_limits(section, keyspace);
   if (keyspace.client_urls.empty()) {

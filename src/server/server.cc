@@ -8,6 +8,7 @@
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
+#include "registry/options.h"
 #include "registry/registry.h"
 #include "runtime/node.h"
 #include "server/descriptors.h"
@@ -64,12 +65,14 @@ std::expected<runtime::KeyspaceConfig, std::string> keyspace_config(const Keyspa
                                                                     int open_files) {
   auto protocol = registry::find(keyspace.protocol);
   if (!protocol) return std::unexpected("keyspace '" + keyspace.name + "': " + protocol.error());
+  auto runs = registry::with_options(**protocol, keyspace.options);
+  if (!runs) return std::unexpected("keyspace '" + keyspace.name + "': " + runs.error());
   const auto model = find_data_model(keyspace.model);
   if (!model) return std::unexpected("keyspace '" + keyspace.name + "': " + model.error());
   runtime::KeyspaceConfig out;
   out.name = keyspace.name;
-  out.runs = **protocol;
   out.may_run = registry::served();
+  out.runs = *std::move(runs);
   out.at_first = keyspace.protocol_at_first;
   out.model = [make = (*model)->make, most = budget.answers] { return make(most); };
   out.settings.heartbeat = keyspace.heartbeat;

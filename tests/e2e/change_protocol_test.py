@@ -178,9 +178,27 @@ def members_that_do_not_agree_do_not_connect():
         stop(*(node.process for node in nodes))
 
 
+def two_of_four_take_writes_with_a_flexible_quorum() -> None:
+    nodes = [Node('flexible', number) for number in (1, 2, 3, 4)]
+    # Two nodes can not elect a leader, so a busy machine must not depose the first one.
+    options = 'election_timeout = "5s"\n[keyspace.options]\naccept_quorum = 2\n'
+    try:
+        refused(nodes[0], nodes, 'the protocol raft has no option "accept_quorum"', more=options)
+        for node in nodes:
+            node.start(nodes, 'multi_paxos', more=options)
+        serving(*(node.client for node in nodes))
+        leader = nodes[int(Gateway(nodes[0].client).status()['leader']) - 1]
+        for node in [node for node in nodes if node is not leader][:2]:
+            node.kill()
+        wait_for('a write', lambda: Gateway(leader.client).put('k', 'v'))
+        assert Gateway(leader.client, 30).get('k') == 'v'
+    finally:
+        stop(*(node.process for node in nodes))
+
+
 if __name__ == '__main__':
     try:
         sys.exit(run([the_data_keeps_its_protocol_and_its_name, members_that_do_not_agree_do_not_connect,
-                      changes_under_load]))
+                      changes_under_load, two_of_four_take_writes_with_a_flexible_quorum]))
     finally:
         shutil.rmtree(TEMPORARY, ignore_errors=True)
