@@ -192,6 +192,19 @@ TEST(MultiPaxosProposer, WhoIsPreemptedGivesWayAndWaits) {  // Made Moderately C
   EXPECT_GT(node.sent<Poll>().at(0).message.ballot.round, Epoch(9));
 }
 
+TEST(MultiPaxosProposer, FailedAttemptsMakeTheWaitLonger) {  // Made Moderately Complex §3
+  TestNode node(n1);
+  node.sync();
+  node.campaign();
+  node.forget();
+  for (int ms = 0; ms < 3000; ++ms) {
+    node.now += 1ms;
+    node.fire(MultiPaxos::election_timer);
+  }
+  // Without back-off an attempt takes 30 ms at most. Each asks two nodes.
+  EXPECT_THAT(node.sent<Poll>().size() / 2, testing::AllOf(testing::Gt(15U), testing::Lt(50U)));
+}
+
 TEST(MultiPaxosProposer, QuorumsOfBothPhasesMeet) {  // Flexible Paxos
   for (std::size_t voters = 1; voters <= 9; ++voters) {
     for (std::size_t accept = 0; accept <= voters; ++accept) {
