@@ -11,7 +11,8 @@ constexpr Instant begin{1h};
 class Plain final : public Follower {
  public:
   explicit Plain(std::uint64_t self)
-      : Follower({.self = NodeId(self), .members = {NodeId(1), NodeId(2)}, .genesis = begin}, {}) {}
+      : Follower({.self = NodeId(self), .members = {NodeId(1), NodeId(2)}, .stakes = {}, .genesis = begin},
+                 {}) {}
 
   void grow(Env& env, std::uint64_t blocks, Out& out) {
     for (std::uint64_t i = 0; i < blocks; ++i) publish(env, next_block(i), out);
