@@ -2,6 +2,7 @@
 # with QUORATE_FUZZ (tests/fuzz/run) each also becomes a fuzzer.
 set(targets agreement backup client codec config frame gateway grpc http log model replica schedule snapshot state text
             tls wal yaml)
+list(APPEND targets signed_batch)
 set(libraries
   quorate_registry quorate_standalone quorate_replica quorate_net quorate_http quorate_etcd_api quorate_etcd_model quorate_verbs
   quorate_server_config quorate_storage quorate_client quorate_tls tls_authority)
