@@ -1,5 +1,8 @@
 #include "proxy/server.h"
 
+#include <iomanip>
+#include <sstream>
+
 #include <fmt/format.h>
 
 #include "api/etcd/access.h"
@@ -17,12 +20,22 @@ namespace {
 
 using api::etcd::answer_text;
 
-// A request for a page that waits for the nodes.
+// A health check that waits for the nodes.
 struct PageRequest final : http::Receiver {
   explicit PageRequest(http::Exchange& asked) : exchange(&asked) {}
   void body(std::string_view) override {}
   void body_end() override {}
   void closed() override { exchange = nullptr; }
+  void answer(const std::string& problem) const {
+    if (exchange == nullptr) return;
+    const int code = problem.empty() ? 200 : 503;
+    if (exchange->path() == "/readyz")
+      return answer_text(*exchange, code, "text/plain", (problem.empty() ? "ok" : problem) + "\n");
+    std::ostringstream json;  // a problem is printable ASCII
+    json << R"({"health":")" << std::boolalpha << problem.empty() << R"(","reason":)" << std::quoted(problem)
+         << '}';
+    answer_text(*exchange, code, "application/json", json.str());
+  }
   http::Exchange* exchange;
 };
 
@@ -123,18 +136,17 @@ class Server final : public http::Handler, public http::CallHost {
                             api::etcd::server_version, api::etcd::cluster_version));
   }
 
-  // Healthy: n - f nodes answer a linearizable read.
+  // Ready: n - f nodes answer a linearizable read. Healthy: no alarm is raised either.
   void health(http::Exchange& exchange) {
     const boost::intrusive_ptr<PageRequest> asked(new PageRequest(exchange));
     exchange.accept(asked);
-    cluster_.revision([asked](const Verdict& now) {
-      if (asked->exchange == nullptr) return;
-      const int status = now ? 200 : 503;
-      if (asked->exchange->path() == "/readyz")
-        return answer_text(*asked->exchange, status, "text/plain", (now ? "ok" : now.error().message) + "\n");
-      answer_text(
-          *asked->exchange, status, "application/json",
-          now ? R"({"health":"true","reason":""})" : R"({"health":"false","reason":"too few nodes answer"})");
+    cluster_.revision([this, asked, readiness = exchange.path() == "/readyz"](const Verdict& now) {
+      if (!now || readiness) return asked->answer(now ? "" : now.error().message);
+      cluster_.call(client::rpc::status, pb::StatusRequest(), {},
+                    [asked](const Reply<pb::StatusResponse>& told) {
+                      if (!told) return asked->answer(told.error().message);
+                      asked->answer(told->errors().empty() ? "" : told->errors(0));
+                    });
     });
   }
 

@@ -151,6 +151,16 @@ def a_snapshot_is_agreed_under_load(scene: Scene) -> None:
     output_of([QUORATE, 'snapshot', 'restore', path, '--data-dir', path + '.quorate'])
 
 
+def a_slow_reader_misses_no_event(scene: Scene) -> None:
+    """More events wait than the proxy keeps, so it closes its streams to the nodes and opens them again."""
+    told = scene.proxy.stream('watch', {'create_request': {'key': b64('slow'), 'prev_kv': True}})
+    assert next(told)['created']
+    for _ in range(12):
+        scene.proxy.ctl('put', 'slow', text='x' * 500_000)
+    versions = (int(event['kv']['version']) for response in told for event in response['events'])
+    assert list(itertools.islice(versions, 12)) == list(range(1, 13))
+
+
 def the_cluster_is_administered(scene: Scene) -> None:
     proxy = scene.proxy
     members = proxy.call('cluster/member/list')['members']
@@ -162,7 +172,9 @@ def the_cluster_is_administered(scene: Scene) -> None:
     assert 'not found' in proxy.ctl('member', 'remove', added, fails=True)
     proxy.ctl('move-leader', '2')
     proxy.ctl('defrag')
-    assert proxy.ctl('alarm', 'list') == ''
+    proxy.call('maintenance/alarm', action='ACTIVATE', memberID=1, alarm='NOSPACE')
+    assert 'NOSPACE' in json.loads(proxy.text('/health'))['reason']
+    assert 'NOSPACE' in proxy.ctl('alarm', 'disarm')
     assert 'default' in output_of([QUORATE, 'keyspace', 'list', '--endpoints', proxy.endpoint])
     assert 'too many operations' in proxy.ctl('txn', text='\n' + 'del k\n' * 129 + '\n\n', fails=True)
 
@@ -250,7 +262,6 @@ def serves_beside_a_traitor(protocol: str) -> None:
                 leases_live_and_end(scene)
                 assert scene.proxy.ctl('lock', 'truth', 'echo', 'held') == 'held'
                 scene.proxy.ctl('snapshot', 'save', os.path.join(folder, 'snapshot.db'))
-            only_listed_keys_write(scene)
             scene.proxy.ctl('member', 'remove', '1')
 
 
@@ -275,7 +286,7 @@ def main() -> int:
     tests = (lies_are_outvoted, the_liar_is_named, leases_live_and_end, watches_report_progress_and_compaction,
              locks_and_elections_queue, a_snapshot_is_agreed_under_load, the_cluster_is_administered,
              users_keep_their_rights, only_listed_keys_write, a_silent_node_holds_nobody_up, mistakes_are_named,
-             reads_are_ordered_and_watches_resume_across_restarts)
+             a_slow_reader_misses_no_event, reads_are_ordered_and_watches_resume_across_restarts)
     with (tempfile.TemporaryDirectory() as folder,
           scene_of(folder, Cluster(os.path.join(folder, 'data'), '--nodes', '4')) as scene):
         return int(run([*(functools.wraps(test)(functools.partial(test, scene)) for test in tests),

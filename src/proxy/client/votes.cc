@@ -13,10 +13,14 @@ namespace {
 namespace wire = models::etcd::wire;
 
 // Both responses of quoratepb.Keyspaces hold keyspaces in field 1. Each node has applied its own share.
-std::string without_progress(const std::string& response) {
+std::string without_progress(std::string_view path, const std::string& response) {
   quoratepb::KeyspaceListResponse list;
   if (!list.ParseFromString(response)) return response;
-  for (auto& keyspace : *list.mutable_keyspaces()) keyspace.clear_applied();
+  for (auto& keyspace : *list.mutable_keyspaces()) {
+    keyspace.clear_applied();
+    if (path.ends_with("/SetProtocol"))
+      keyspace.clear_leader();  // the new protocol may still be electing one
+  }
   return list.SerializeAsString();
 }
 
@@ -48,7 +52,8 @@ struct Poll {
 
 Vote Vote::of(Nodes& nodes, std::size_t node, std::string_view path, Answer answer) {
   if (!answer) return {.node = node, .status = std::move(answer.error())};
-  if (path.starts_with("/quoratepb.Keyspaces/")) return {.node = node, .body = without_progress(*answer)};
+  if (path.starts_with("/quoratepb.Keyspaces/"))
+    return {.node = node, .body = without_progress(path, *answer)};
   Vote vote{.node = node, .body = std::move(*answer)};
   wire::Fields response(vote.body);
   if (!response.next() || !response.is(1, wire::Type::bytes)) return vote;

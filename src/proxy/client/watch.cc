@@ -83,15 +83,20 @@ void Watch::reach(std::int64_t revision) {
 void Watch::tend() {
   const bool all_open = std::ranges::none_of(streams_, [](const Stream& stream) { return stream.id == 0; });
   if (all_open && tally_.through() >= wanted_) return hurry();
-  doublings_ = std::min(doublings_ + 1, most_doublings);
+  bool reopened = false;
+  for (std::size_t node = 0; node < streams_.size(); ++node) {
+    if (streams_[node].id != 0) continue;
+    open(node);
+    reopened = reopened || streams_[node].id != 0;
+  }
+  if (reopened) doublings_ = std::min(doublings_ + 1, most_doublings);
+  tend_later();
+  if (!reopened && tally_.through() >= wanted_) return;
   etcdserverpb::WatchRequest progress;
   progress.mutable_progress_request();
-  for (std::size_t node = 0; node < streams_.size(); ++node) {
-    if (streams_[node].id == 0) open(node);
-    if (!std::exchange(streams_[node].asked_for_progress, true))
-      nodes_.send(streams_[node].id, progress.SerializeAsString());
+  for (Stream& stream : streams_) {
+    if (!std::exchange(stream.asked_for_progress, true)) nodes_.send(stream.id, progress.SerializeAsString());
   }
-  tend_later();
 }
 
 void Watch::tend_later() {
