@@ -12,6 +12,8 @@ import urllib.request
 
 from cluster import ROOT, Server, run
 
+os.environ['PATH'] += os.pathsep + os.path.join(ROOT, 'build/debian/usr/bin')  # tools/install-dependencies --checks
+
 DEPLOY = os.path.join(ROOT, 'deploy')
 RULES = os.path.join(DEPLOY, 'prometheus', 'quorate.rules.yml')
 METRIC = re.compile(r'\b(?:etcd|quorate|grpc|process)_[a-z_]+\b(?!=|"|!)')

@@ -13,7 +13,7 @@ from cluster import QUORATE, ROOT, b64, free_port, wait_for
 
 Json = dict[str, Any]
 EVERY_KEY = {'key': 'AA==', 'range_end': 'AA=='}
-DEBIAN_ETCD = '/usr/bin/etcd' if Path('/usr/bin/etcd').exists() else f'{ROOT}/build/etcd-debian/usr/bin/etcd'
+DEBIAN_ETCD = '/usr/bin/etcd' if Path('/usr/bin/etcd').exists() else f'{ROOT}/build/debian/usr/bin/etcd'
 AWAY = (OSError, http.client.HTTPException, ValueError)
 
 
