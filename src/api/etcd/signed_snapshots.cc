@@ -61,7 +61,7 @@ void SignedSnapshots::serve(const CallPtr& call, const std::string& name, std::u
   const auto found = std::ranges::find(kept_, name, &Kept::name);
   if (found == kept_.end() || part < (*found)->wanted)
     return call->finish({Code::unavailable, "quorate: this node no longer has that part of the snapshot"});
-  const auto kept = *found;
+  const auto& kept = *found;
   if (!kept->file) {
     // The revision stands for the index, and the epoch is the first: the file must be the same everywhere.
     const Index index(static_cast<std::uint64_t>(models::etcd::load_state(*kept->state).revision));
@@ -73,7 +73,7 @@ void SignedSnapshots::serve(const CallPtr& call, const std::string& name, std::u
   if (const auto overtaken = std::exchange(kept->call, call))
     overtaken->finish({Code::unavailable, "quorate: a later part of the snapshot was asked for"});
   kept->wanted = part;
-  if (!kept->busy) work(kept);
+  if (!kept->busy) work(std::shared_ptr(kept));  // the last part takes it off the list
 }
 
 void SignedSnapshots::work(const std::shared_ptr<Kept>& kept) {
