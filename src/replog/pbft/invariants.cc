@@ -20,6 +20,10 @@ std::optional<std::string> Pbft::check_invariants() const {
     return broken("certificates below the low watermark");
   if (changing_ && (!rounds_.empty() || !opening_.empty()))
     return broken("takes part in a view that it gave up");
+  const auto ahead =
+      std::ranges::count_if(changes_, [this](const auto& change) { return change.second.view > view_; });
+  if (static_cast<std::size_t>(ahead) > notary_->faults())
+    return broken("stays in a view that f + 1 replicas gave up");
   for (const auto& [first, round] : rounds_) {
     if (round.committed && !round.prepared) return broken("committed what is not prepared");
     if (round.prepared && !round.run) return broken("prepared what it did not accept");
