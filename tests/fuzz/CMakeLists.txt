@@ -10,10 +10,17 @@ set(libraries
 add_library(tls_authority STATIC EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/src/tls/testing/authority.cc)
 target_link_libraries(tls_authority PUBLIC quorate_tls)
 
+list(TRANSFORM targets PREPEND targets/ OUTPUT_VARIABLE sources)
+list(TRANSFORM sources APPEND .cc)
+# Targets that know a protocol's messages stand beside the protocols.
+file(GLOB of_protocols CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/replog/testing/fuzz/*.cc)
+list(APPEND sources ${of_protocols})
+
 if(QUORATE_FUZZ)
   find_package(GTest REQUIRED)  # the log's test support uses it
-  foreach(name IN LISTS targets)
-    add_executable(fuzz_${name} targets/${name}.cc)
+  foreach(source IN LISTS sources)
+    cmake_path(GET source STEM name)
+    add_executable(fuzz_${name} ${source})
     target_include_directories(fuzz_${name} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
     target_compile_definitions(fuzz_${name} PRIVATE QUORATE_LIBFUZZER)
     target_link_libraries(fuzz_${name} PRIVATE ${libraries} GTest::gmock)
@@ -22,8 +29,6 @@ if(QUORATE_FUZZ)
 endif()
 
 if(QUORATE_TESTS)
-  list(TRANSFORM targets PREPEND targets/ OUTPUT_VARIABLE sources)
-  list(TRANSFORM sources APPEND .cc)
   quorate_test(fuzz SOURCES replay_test.cc ${sources} DEPENDS ${libraries})
   target_include_directories(fuzz_test PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
   target_compile_definitions(fuzz_test PRIVATE QUORATE_CORPORA="${CMAKE_CURRENT_SOURCE_DIR}/corpus")
