@@ -359,6 +359,8 @@ class LogPlay final : public Play<rl::Protocol> {
 Outcome run_byzantine_log(const Standalone& protocol, const Setup& setup, Trace* trace) {
   const LogRun run = LogRun::of(setup);
   Setup own = setup;
+  // With heartbeats this fast, a livelock would take hours to reach the end of the patience.
+  if (run.hasty) own.most_events = std::uint64_t{10'000} * setup.nodes * setup.nodes;
   if (own.troubled == Duration(0)) own.troubled = setup.round_trip * run.round_trips;
   LogPlay play(protocol, run);
   return LogArena(own, play, trace).run();
