@@ -45,7 +45,7 @@ def replace(member: Member, program: str, writer: Writer) -> None:
 def members_go_back_and_forth_under_load() -> None:
     for protocol in ('raft', 'paxos'):
         with Site() as site:
-            members = started(site.members('n', 3, flags=['--protocol', protocol, '--snapshot-count=50']))
+            members = started(site.members('n', 3, flags=['--protocol', protocol, '--snapshot-count=100']))
             members[0].verb('downgrade', 'enable', '3.4')
             for turn, program in enumerate((sys.argv[1], QUORATE)):
                 for member in members:
