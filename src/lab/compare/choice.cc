@@ -33,6 +33,8 @@ bool bears_liars(const Entry& protocol) {
 // Empty: nothing speaks against it.
 std::string against(const Entry& protocol, const Need& need, std::uint32_t voters) {
   if (need.liars && !bears_liars(protocol)) return "one node that lies is enough to break it";
+  if (voters < protocol.nodes_for(1) && need.nodes >= protocol.nodes_for(1) && bears_liars(protocol))
+    return "it needs more voters, to survive lies that you do not expect";
   if (voters < protocol.nodes_for(1))
     return fmt::format("it needs {} nodes to survive one fault", protocol.nodes_for(1));
   if (protocol.alone != nullptr && protocol.alone->assumes.synchronous)

@@ -19,6 +19,7 @@ class ArenaTheatre final : public Theatre {
   void run(const Words& words) override {
     const std::string& verb = words[0];
     if (verb == "seed") return play(number(word(words, 1)));
+    if (verb == "seek") return seek(word(words, 1));
     if (verb == "besiege") return besiege(number(word(words, 1)));
     if (verb == "rows") return void(rows_ = number(word(words, 1)));
     if (verb == "from") return void(from_ = duration(word(words, 1)));
@@ -28,14 +29,38 @@ class ArenaTheatre final : public Theatre {
   std::vector<NodeId> cast() const override { return cast_; }
 
  private:
-  void play(std::uint64_t seed) {
+  void play(std::uint64_t seed) { draw(simulate(seed)); }
+
+  Trace simulate(std::uint64_t seed) {
     setup_.seed = seed;
     Trace own;
     const arena::Outcome outcome = arena::run_seed(*protocol_, setup_, &own);
     if (trace_ != nullptr) (void)arena::run_seed(*protocol_, setup_, trace_);
     moment_ += outcome.ended;
     violated_ = outcome.property;
-    draw(own);
+    return own;
+  }
+
+  // Draws what leads to the first message of this type. Unlike a fixed seed, that survives changes of the
+  // code.
+  void seek(const std::string& type) {
+    constexpr std::uint64_t seeds = 100;
+    for (setup_.seed = 1; setup_.seed <= seeds; ++setup_.seed) {
+      Trace trial;
+      (void)arena::run_seed(*protocol_, setup_, &trial);
+      const std::string text = trial.finish();
+      if (!text.contains('"' + type + '"')) continue;
+      Story story = story_of(text, SIZE_MAX, from_);
+      auto& rows = story.happenings;
+      const auto found =
+          std::ranges::find_if(rows, [&](const Happening& row) { return row.text.starts_with(type); });
+      if (found == rows.end()) continue;
+      rows.erase(found + 1, rows.end());
+      rows.erase(rows.begin(), rows.end() - static_cast<std::ptrdiff_t>(std::min(rows_, rows.size())));
+      simulate(setup_.seed);
+      return draw(std::move(story));
+    }
+    throw Usage{fmt::format("no node sends {} in the first {} seeds", type, seeds)};
   }
 
   void besiege(std::uint64_t steps) {
@@ -46,7 +71,7 @@ class ArenaTheatre final : public Theatre {
     if (trace_ != nullptr) (void)arena::besiege(*protocol_, setup_, steps, trace_);
     moment_ += Moment(1ms) * static_cast<std::int64_t>(siege->steps + 1);
     violated_ = siege->decided.empty() ? "termination" : "";
-    draw(own);
+    draw(std::move(own));
     retell({Happening::Kind::event,
             somebody(),
             {},
@@ -57,8 +82,8 @@ class ArenaTheatre final : public Theatre {
 
   [[nodiscard]] NodeId somebody() const { return cast_.empty() ? NodeId(1) : cast_.front(); }
 
-  void draw(Trace& trace) {
-    Story story = story_of(trace.finish(), rows_, from_);
+  void draw(Trace trace) { draw(story_of(trace.finish(), rows_, from_)); }
+  void draw(Story story) {
     cast_ = std::move(story.cast);
     for (auto& each : story.happenings) retell(std::move(each));
   }
