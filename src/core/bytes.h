@@ -24,7 +24,7 @@ class Bytes {
   // fresh memory.
   static Bytes copy(std::string_view text);
   static Bytes adopt(std::string&& text);
-  // For one who fills it before he gives it to anybody.
+  // The caller fills the buffer before sharing it.
   static Bytes uninitialized(std::size_t size);
 
   // Memory that outlives the program (literals); never counted, never freed.

@@ -2,8 +2,8 @@
 // the decoding, and the JSON of traces.
 //
 //   unsigned, enum, Id     LEB128 varint                    signed, Duration   zigzag varint
-//   bool                   one byte, 0 or 1                 double             8 bytes, little endian, IEEE
-//   754 Bytes, string          varint length, bytes             vector             varint count, elements
+//   bool                   one byte, 0 or 1                 double             IEEE 754, little endian
+//   Bytes, string          varint length, bytes             vector             varint count, elements
 //   optional               one byte, then the value         map                as a vector of pairs, by key
 //   struct                 varint length, fields in order   variant            varint index, alternative
 //

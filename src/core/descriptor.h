@@ -25,8 +25,8 @@ enum class FaultModel : std::uint8_t {
   byzantine,  // nodes do anything
 };
 
-// What a host may offer its clients and operators on top of committing commands. Whoever asks for what is not
-// there is answered by the next best, or refused.
+// Optional features of a protocol. Without leases, a lease read falls back to a quorum read. Requests for
+// the other features are refused if the protocol lacks them.
 struct Abilities {
   bool lease_reads = false;  // ReadMode::lease is more than another name of quorum
   bool membership = false;   // Reconfigure changes who takes part

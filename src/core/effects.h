@@ -5,11 +5,11 @@
 //
 //   using Message = std::variant<...>;  using Request = ...;  using Event = ...;   (described structs)
 //   void start(Env&, Outbox<Message, Event>&);
-//   void step(Env&, const Input<Message, Request>&, Outbox<Message, Event>&);      total: bad input is
-//   dropped std::optional<std::string> check_invariants() const;                           what is broken, if
-//   anything std::string describe() const;                                                  one line for
-//   traces
+//   void step(Env&, const Input<Message, Request>&, Outbox<Message, Event>&);   drops invalid input
+//   std::optional<std::string> check_invariants() const;                        names a broken invariant
+//   std::string describe() const;                                               one line for traces
 //
+// core/protocol.h wraps such a type for the runtime and the simulator.
 // Effects gated by a ticket (`after`) are withheld until that Persist is durable; a crash drops what is not
 // durable and every effect gated on it. Effects that are not gated may overtake gated ones: messages may be
 // reordered, and protocols are built for that.
@@ -79,7 +79,7 @@ struct Ask {
 template <class M, class R>
 using Input = std::variant<Receive<M>, TimerFired, Persisted, Ask<R>>;
 
-// Behind those in `to`; where there are none the vectors change places, and their memory is used again.
+// Appends `from` to `to`. If `to` is empty the vectors are swapped, which reuses their memory.
 template <class M, class E>
 void move_effects(std::vector<Effect<M, E>>& from, std::vector<Effect<M, E>>& to) {
   if (to.empty()) return from.swap(to);

@@ -31,17 +31,17 @@ enum class ReadMode : std::uint8_t {
   quorum,  // confirmed by a quorum after the request (Raft thesis §6.4)
   lease,   // on the leader's lease where the protocol keeps one, else as quorum (§6.4.1)
 };
-// Answered by ReadReady: a state applied up to its index is fresh enough for all `ids`. Or refused; one of
-// the two, however long it takes and whatever is lost or who leads meanwhile. So it is asked once; after a
-// refusal it may be asked anew.
+// Asks for an index at which a read is linearizable. The protocol answers exactly once, with ReadReady or
+// Refused, even if messages are lost or the leader changes. The host therefore asks only once. After a
+// refusal it may ask again.
 struct ReadBarrier {
   std::uint64_t id = 0;
   ReadMode mode = ReadMode::quorum;
 };
 
-// Move to these members (any set); answered by MembershipChanged or Refused. Refused as superseded, too, if
-// others than `base` (see same_members) are in force: who chose them did not know that. An empty `base`
-// accepts any.
+// Changes the membership to any set of `members`. The answer is MembershipChanged or Refused. The request
+// is refused as superseded if the current members differ from `base` (see same_members). An empty `base`
+// matches any membership.
 struct Reconfigure {
   std::uint64_t id = 0;
   std::vector<Member> members;
@@ -92,7 +92,7 @@ enum class Refusal : std::uint8_t {
   lost_leadership,  // accepted, but leadership ended before the outcome was known; the outcome may be either
   not_ready,        // a learner that is to vote lacks too much of the log
   superseded,       // another membership change came first: this one will never happen
-  unhealthy,        // too few of those who are to vote answer: nothing would be committed any more
+  unhealthy,        // too few of the future voters answer to form a quorum
 };
 struct Refused {
   std::uint64_t id = 0;
@@ -128,8 +128,8 @@ struct Halt {  // this node can not go on (its log contradicts what a quorum hol
   std::string reason;
 };
 
-struct Rejoining {  // this node lost of its log what others counted on; it abstains from what could harm them
-  bool over = false;  // until it has all of that again: now
+struct Rejoining {    // this node lost acknowledged entries, and does not vote until it has them again
+  bool over = false;  // true: the entries are restored
 };
 
 using Event = std::variant<Committed, ReadReady, Refused, LeaderChanged, MembershipChanged, SendSnapshot,
@@ -167,8 +167,8 @@ struct Settings {
   // bytes.
   std::size_t keep_entries = 4096;
   std::size_t keep_bytes = 16U << 20U;
-  // Given where this log begins now, at all nodes alike: nobody has promised anything in it yet, and to wait
-  // for leaders that there may be is of no use. This node should lead first. None: at any other start.
+  // The node that should lead first. It is set only when the log is new, and then at all nodes. A new log
+  // had no earlier leader, so the protocol need not wait for a lease to expire.
   NodeId first_leader = {};
 };
 
@@ -179,9 +179,9 @@ using Factory = std::function<std::unique_ptr<Protocol>(const Settings&, Recover
 // of `state.membership` begin so, with the same state.
 using Begin = std::vector<Write> (*)(const SnapshotMeta& state);
 
-// The durable writes, records and a snapshot, with which a node goes on whose log was damaged. `records` are
-// all it had, none is missing; of its entries it has none; its state is that of `state`, if it has any. One
-// of index 0 tells only who the members were: the state is lost, too. An error says why it can not go on so.
+// Returns the records and snapshot with which a node restarts after its log was damaged, or the reason why
+// it can not. `records` is complete. All entries are lost. `state` describes the flushed state, if any. A
+// `state` of index 0 only names the members: the state is lost, too.
 using Rejoin = std::expected<std::vector<Write>, std::string> (*)(NodeId self,
                                                                   const std::map<RecordKey, Bytes>& records,
                                                                   const std::optional<SnapshotMeta>& state);

@@ -1,6 +1,6 @@
-// A protocol as those see it who judge, explore and test all of them alike: what its records and its messages
-// say, in words that are the same for every protocol. Each has one in its folder; nothing outside of that
-// knows how it encodes anything.
+// A witness translates a protocol's records and messages into terms that all protocols share. The checkers,
+// the explorer and the fuzzers use only these terms. Each protocol has a witness in its folder, so no other
+// code knows its encoding.
 #pragma once
 
 #include <algorithm>
@@ -36,8 +36,8 @@ inline std::string to_string(const Ballot& ballot) {
   return std::to_string(ballot.round) + "." + quorate::to_string(ballot.node);
 }
 
-// What binds a node. Its records say so, and then it must never act against it; or it tells others, and then
-// a record must say so already, durably. Where `slot` is none, it holds in all slots.
+// Commitments of a node. It must never act against one that it has recorded. It may send one only after the
+// record is durable. A commitment without a `slot` holds in all slots.
 struct Vote {  // it is in this epoch, and gave its vote in it to `to`, if to anybody
   Epoch epoch;
   NodeId to;
@@ -50,8 +50,8 @@ struct Promised {  // it accepts nothing below this ballot
   Index slot;
   Ballot ballot;
 };
-struct Accepted {  // a proposal: this entry, as the log will have it, if it is chosen; messages may leave it
-                   // out
+struct Accepted {  // The node accepted this entry, which enters the log if it is chosen.
+                   // Messages may leave the entry out.
   Index slot;
   Ballot ballot;
   EntryKind kind = EntryKind::noop;
@@ -79,13 +79,13 @@ struct Read {
 
 // How entries get their place. It decides which properties are judged (check/, sim/checks.h).
 enum class Order : std::uint8_t {
-  log,    // nodes copy the log of a leader, who has the votes of a quorum: of those whose logs say no more
+  log,    // nodes copy the log of a leader, elected by a quorum whose logs are not ahead of its own
   slots,  // a quorum of acceptors accepts each entry in its slot, under one ballot
 };
 
 struct Nature {
   Order order = Order::log;
-  bool epochs = true;             // whoever leads does so in an epoch, and nobody else in that one
+  bool epochs = true;             // each epoch has at most one leader
   bool reads_take_slots = false;  // a read is answered by a slot that is decided after it was asked
   std::uint64_t window = 0;       // a change of members is in force so many slots behind its own
 };
@@ -103,7 +103,7 @@ class Witness {
 
   [[nodiscard]] const witness::Nature& nature() const { return nature_; }
 
-  // What writes bind their node to that are durable all or none; also all that a start recovers.
+  // The commitments in one atomic group of writes, or in all records recovered at startup.
   virtual void written(std::span<const Write> writes, witness::Pledges& into) const = 0;
   // What a message tells its receiver that the sender is bound to.
   virtual void told(const Bytes& message, witness::Pledges& into) const = 0;

@@ -63,7 +63,7 @@ class Model {
     return apply(command, txn);
   }
   virtual std::optional<Bytes> go_on() { return Bytes(); }
-  // This is what is called: for a model that wants to know the command's place. It is the same everywhere.
+  // The host calls this form. Override it to learn the command's place, which is equal at all nodes.
   virtual std::optional<Bytes> begin_at(const Place& /*place*/, const Bytes& command,
                                         storage::Transaction& txn, Pace& pace) {
     return begin(command, txn, pace);
@@ -88,8 +88,8 @@ class Model {
     return std::nullopt;
   }
 
-  // The state begins another cluster's, restored from a backup: what it tells of the nodes of the old one
-  // goes.
+  // Called when a backup is restored as a new cluster. The model erases everything that it stores about the
+  // nodes of the old cluster.
   virtual void forget_nodes(storage::Transaction&) {}
 
   // A read that changes nothing, against the applied state.
@@ -104,8 +104,8 @@ class Model {
   // it keeps nothing, and is believed.
   [[nodiscard]] virtual std::unique_ptr<storage::Inspection> inspection() const { return nullptr; }
 
-  // What of this model its first release did not know; and what of that the state has in it by now. A member
-  // that lacks one of the latter would come to another state.
+  // abilities() names the features added since the first release. relies_on() names those that the state
+  // already uses. A member without one of those would compute a different state.
   [[nodiscard]] virtual std::vector<std::string> abilities() const { return {}; }
   [[nodiscard]] virtual std::vector<std::string> relies_on() const { return {}; }
 };
