@@ -418,7 +418,7 @@ is zkCli's `addauth digest`.)");
   const auto sub = [&](const char* name, const char* summary,
                        int (*run)(Command&, const ZnodeOptions&)) -> CLI::App& {
     auto& app = command.sub(name, summary, [&command, &options, run] { return run(command, options); });
-    app.add_option("path", options.path, "of the node")->required();
+    app.add_option("path", options.path, "path of the node")->required();
     return app;
   };
   auto& get_app = sub("get", "Show a node's data.", &znode_get);
@@ -443,15 +443,16 @@ is zkCli's `addauth digest`.)");
   create_app.add_option("data", options.data, "");
   create_app.add_option("acl", options.acl, "scheme:id:perms, several separated by commas")
       ->capture_default_str();
-  create_app.add_flag("-s,--sequential", options.sequential, "with a number behind its name");
-  create_app.add_flag("-e,--ephemeral", options.ephemeral, "it goes with this command's session");
-  create_app.add_flag("-c,--container", options.container, "it goes when its last child has gone");
-  create_app.add_option("-t,--ttl", options.ttl, "milliseconds after which it goes, unless changed");
+  create_app.add_flag("-s,--sequential", options.sequential, "append a sequence number to the name");
+  create_app.add_flag("-e,--ephemeral", options.ephemeral, "delete the node when this command ends");
+  create_app.add_flag("-c,--container", options.container, "delete the node after its last child is deleted");
+  create_app.add_option("-t,--ttl", options.ttl,
+                        "delete the node after this many milliseconds without a change");
   for (auto* app : {&set_app, &delete_app, &set_acl_app})
-    app->add_option("-v,--version", options.version, "only if it is this one");
-  ls_app.add_flag("-R,--recursive", options.recursive, "and everything below");
-  delete_app.add_flag("-R,--recursive", options.recursive, "and everything below: zkCli's deleteall");
-  watch_app.add_flag("-r,--recursive", options.recursive, "and everything below");
+    app->add_option("-v,--version", options.version, "only if the node has this version");
+  ls_app.add_flag("-R,--recursive", options.recursive, "include all descendants");
+  delete_app.add_flag("-R,--recursive", options.recursive, "include all descendants, like zkCli's deleteall");
+  watch_app.add_flag("-r,--recursive", options.recursive, "include all descendants");
   return command.run(std::move(args));
 }
 

@@ -77,7 +77,7 @@ std::expected<void, std::string> ZookeeperSession::greet() {
   const auto response = jute::decode<znode::ConnectResponse>(*frame);
   expired_ = response && session_ != 0 && response->session != session_;
   if (expired_) return std::unexpected("the session has expired");
-  if (!response || response->session == 0) return std::unexpected("the server gives no session");
+  if (!response || response->session == 0) return std::unexpected("the server refused to open a session");
   session_ = response->session;
   password_ = response->password;
   timeout_ = std::chrono::milliseconds(response->timeout);
@@ -128,7 +128,7 @@ std::expected<std::string, std::string> ZookeeperSession::receive(const std::fun
     return frame;
   }
   if (!lost_.empty()) return std::unexpected(lost_);
-  if (over && !stop()) return std::unexpected("the server sends what is no answer");
+  if (over && !stop()) return std::unexpected("the server sent a malformed answer");
   return std::unexpected("no answer in time");
 }
 

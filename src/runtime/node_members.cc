@@ -4,6 +4,7 @@
 #include <spdlog/spdlog.h>
 
 #include "core/codec.h"
+#include "core/id_text.h"
 #include "quorum/quorum.h"
 #include "runtime/node.h"
 
@@ -111,7 +112,7 @@ void Node::told_removed(NodeId by, const std::vector<KeyspaceId>& from) {
       // f + 1 would prove it. But the others may need this node until f + 1 honest ones have gone on.
       if (say.size() <= 2 * quorum::byzantine_faults(counting.size())) continue;
     }
-    left(id, "node " + to_string(by) + " says so");
+    left(id, "node " + to_hex(by) + " says so");
   }
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/id_text.h"
+
 namespace quorate::replica {
 namespace {
 
@@ -100,8 +102,7 @@ std::optional<SnapshotMeta> Borrower::on_frame(const Env& env, NodeId from, Snap
     return std::nullopt;
   }
   if (!fits(source, frame)) {
-    common_.host.warn("node " + to_string(from) +
-                      " sent another state than it offered: it lies, or is damaged");
+    common_.host.warn("node " + to_hex(from) + " sent another state than it offered: it lies, or is damaged");
     drop_source();
     return std::nullopt;
   }
@@ -116,7 +117,7 @@ std::optional<SnapshotMeta> Borrower::on_frame(const Env& env, NodeId from, Snap
   }
   if (taken->ack.refused || taken->ack.next != ++source.next) {
     if (!taken->objection.empty())
-      common_.host.warn("refused the state of node " + to_string(from) + ": " + taken->objection);
+      common_.host.warn("refused the state of node " + to_hex(from) + ": " + taken->objection);
     drop_source();
     return std::nullopt;
   }
