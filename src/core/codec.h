@@ -247,6 +247,13 @@ class Reader {
     at_ += n;
     return part;
   }
+  // Whether a list of so many elements may be made. An element of one byte can take hundreds in memory.
+  bool affords(std::uint64_t count, std::size_t each) {
+    constexpr std::size_t always = 32U << 20U;
+    listed_ += count * each;
+    if (listed_ > always + 8 * input_->size()) fail(Error::overflow);
+    return ok();
+  }
   // Confines reading to the next n bytes; returns the outer end, for leave().
   const char* enter(std::size_t n) {
     const char* const outer = end_;
@@ -278,6 +285,7 @@ class Reader {
   const Bytes* input_;
   const char* at_;
   const char* end_;
+  std::uint64_t listed_ = 0;  // bytes of memory
   std::optional<Error> error_;
 };
 
@@ -336,6 +344,7 @@ void read(Reader& in, T& value) {
   } else if constexpr (IsVector<T>::value) {
     const auto count = in.varint();
     if (count > in.left()) return in.fail(Error::truncated);  // an element takes at least one byte
+    if (!in.affords(count, sizeof(typename T::value_type))) return;
     constexpr std::uint64_t trusted = 256;  // a count may lie: room for no more before they are seen
     value.clear();
     value.reserve(std::min(count, trusted));

@@ -123,5 +123,11 @@ TEST(Codec, JsonNamesFieldsAndMessages) {
   EXPECT_EQ(codec::to_json(Titled{"t"}), R"({"name":"t"})");  // a field called `name` names no message
 }
 
+TEST(Codec, ALongListOfNothingIsRefused) {
+  const Bytes zeros = codec::encode(std::string(4U << 20U, '\0'));
+  EXPECT_TRUE(codec::decode<std::vector<std::uint64_t>>(zeros));
+  EXPECT_FALSE(codec::decode<std::vector<std::string>>(zeros));
+}
+
 }  // namespace
 }  // namespace quorate
