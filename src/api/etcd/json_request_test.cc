@@ -114,7 +114,7 @@ TEST(JsonRequest, WhatContradictsItselfIsRefused) {
   EXPECT_EQ(problem_of<pb::PutRequest>(R"({"key":"YQ==","key":"Yg=="})"), "key: is there twice");
   EXPECT_THAT(problem_of<pb::PutRequest>(R"({"prev_kv":true,"prevKv":false})"), HasSubstr("twice"));
   EXPECT_THAT(problem_of<pb::TxnRequest>(R"({"success":[{"request_put":{},"request_range":{}}]})"),
-              HasSubstr("success.request_range: can not stand beside"));
+              HasSubstr("success.request_range: conflicts with"));
   EXPECT_THAT(problem_of<pb::TxnRequest>(R"({"success":{"request_put":{}}})"), HasSubstr("must be a list"));
   EXPECT_THAT(problem_of<pb::TxnRequest>(R"({"success":[null]})"), HasSubstr("null"));
   EXPECT_THAT(problem_of<pb::TxnRequest>(R"({"success":[[]]})"), HasSubstr("a list"));
