@@ -9,6 +9,8 @@ target_compile_options(quorate_options INTERFACE
 target_compile_options(quorate_options INTERFACE $<BUILD_INTERFACE:-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(quorate_options INTERFACE -Wno-maybe-uninitialized)  # g++ 12 cries wolf on std::optional
+  # Sources that are compiled together look like headers to this warning.
+  target_compile_options(quorate_options INTERFACE $<BUILD_INTERFACE:-Wno-subobject-linkage>)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # libstdc++ 12's stable_sort uses what it calls deprecated itself; g++ tells of our own uses.
