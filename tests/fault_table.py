@@ -38,7 +38,7 @@ CLASSES = [
     ('slow disk', 'slow_disk', 'slow_disk_of_leader slow_disks'),
     ('membership change', 'membership', 'grow_and_shrink shrink_and_grow'),
     ("replacement of a member's machine", 'replacement', 'wiped_member'),
-    ('leadership change', 'transfer leader_hunt usurper deaf_leader', 'transfer'),
+    ('leadership change', 'transfer leader_hunt usurper deaf_leader', 'transfer change_protocol'),
     ('snapshot interrupted', 'snapshot_cut', ''),
     ('version skew', 'version_skew', ''),
 ]
