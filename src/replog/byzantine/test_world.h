@@ -70,6 +70,7 @@ struct TraitorsWorld {
     if (recovered.snapshot) {
       node.applied = recovered.snapshot->index;
       node.state = *codec::decode<std::vector<std::string>>(recovered.snapshot->digest);
+      node.kept[node.applied] = node.state;  // HotStuff needs this of a host; see README.md
     }
     return plot.subject.make(settings, std::move(recovered));
   }
@@ -130,6 +131,7 @@ struct TraitorsWorld {
     node.applied = e.meta.index;
     const auto state = codec::decode<std::vector<std::string>>(e.meta.digest);
     node.state = state ? *state : std::vector<std::string>();
+    node.kept[node.applied] = node.state;
     ++node.restored;
     for (const std::string& payload : node.state) {
       if (!asked.contains(payload) && !payload.starts_with("traitor")) fail("a forged state: " + payload);
