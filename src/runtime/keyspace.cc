@@ -198,11 +198,9 @@ void Keyspace::halt(const std::string& reason) { node_.halt("keyspace '" + confi
 void Keyspace::warn(const std::string& what) { spdlog::warn("keyspace {}: {}", config_.name, what); }
 
 void Keyspace::leader_changed(NodeId leader, Epoch epoch) {
-  const bool in_turn = byzantine() && !leader_.none() && !leader.none();  // many times a second, by design
   leader_ = leader;
   epoch_ = epoch;
   if (leader_observer_) leader_observer_();
-  if (in_turn) return;
   if (leader.none()) {
     spdlog::info("keyspace {}: no leader, term {}", config_.name, epoch.value);
     return;
