@@ -10,6 +10,7 @@ namespace quorate::pos {
 namespace {
 
 constexpr const char* vote_key = "last_vote";
+constexpr const char* heard_prefix = "heard/";
 constexpr std::int64_t round_trips_a_slot = 4;
 
 std::optional<Seal> seal_in(const chain::Block& block) {
@@ -75,6 +76,13 @@ ProofOfStake::ProofOfStake(const chain::Settings& settings, const Recovered& rec
     : Follower(settings, recovered) {
   final_ = {0, Bytes::copy(ledger_.head())};
   justified_.insert(final_);
+  for (const auto& [key, value] : recovered.records) {
+    if (!key.starts_with(heard_prefix)) continue;
+    if (const auto heard = codec::decode<Vote>(value)) {
+      votes_[heard->validator].push_back(*heard);
+      links_[{heard->source, heard->target}].insert(heard->validator);
+    }
+  }
   const auto last = recovered.records.find(vote_key);
   if (last == recovered.records.end()) return;
   if (const auto vote = codec::decode<Vote>(last->second)) last_ = *vote;
@@ -135,6 +143,7 @@ void ProofOfStake::tick(Env& env, Out& out) {
   const std::uint64_t slot = now / length;
   if (++turns_ % 20 == 0) {
     if (last_) to_all(chain::Word{codec::encode(Word(*last_))}, out, {}, last_durable_);
+    justify(env, out);  // recovered votes count even if no new one comes
     catch_up(env, out);
   }
   if (slot <= slot_) return;
@@ -240,6 +249,8 @@ void ProofOfStake::take(Env& env, const Vote& vote, Out& out) {
   const auto broken = std::ranges::find_if(before, [&](const Vote& each) { return contradict(each, vote); });
   if (broken != before.end()) convict({*broken, vote}, out);
   before.push_back(vote);
+  // A validator may never vote from an older source again, so the votes that justified one must not be lost.
+  (void)out.persist({PutRecord{heard_prefix + vote.signature.str(), codec::encode(vote)}});
   links_[{vote.source, vote.target}].insert(vote.validator);
   justify(env, out);
 }

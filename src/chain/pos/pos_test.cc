@@ -91,7 +91,7 @@ TEST(ProofOfStake, ABlockThatSpendsACoinTwiceIsRefused) {
 TEST(ProofOfStake, AVoteThatIsSentAgainWaitsForTheDiskToo) {
   Validator node({1, 1, 1, 1});
   while (node.ledger().height() < 4) node.grow();
-  const Ticket vote = node.out.last_ticket();
+  const Ticket vote = node.out.last_ticket().prev();  // the last write keeps it among the heard votes
   (void)node.out.take();
   for (int i = 0; i < 20; ++i) node.tick(node.env, node.out);
   node.hear(chain::Word{codec::encode(Word(AskVotes{0}))});

@@ -251,6 +251,12 @@ TEST(Arena, SwimFindsItselfAgainWhereRefutationsWereLost) {
     EXPECT_EQ(run_seed(protocol, of_seed(seed, borne_by(protocol))).property, "") << "seed " << seed;
 }
 
+TEST(Arena, ProofOfStakeGoesOnAfterSeveralRestarts) {
+  const Standalone& protocol = *registry::find_standalone("pos");
+  for (const std::uint64_t seed : {7277U, 8514U, 9266U})
+    EXPECT_EQ(run_seed(protocol, of_seed(seed, borne_by(protocol))).property, "") << "seed " << seed;
+}
+
 TEST(Harms, AreReadAsPeopleWriteThem) {
   const HarmSet usual{Harm::loss, Harm::crash};
   EXPECT_EQ(HarmSet::parse("loss,pause", usual), (HarmSet{Harm::loss, Harm::pause}));
