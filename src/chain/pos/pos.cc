@@ -225,7 +225,14 @@ void ProofOfStake::heard(Env& env, NodeId from, const Bytes& word, Out& out) {
     const auto& known = votes_[vote->validator];
     const bool old =
         std::ranges::any_of(known, [&](const Vote& each) { return each.signature == vote->signature; });
-    if (!old && valid(*vote)) take(env, *vote, out);
+    if (old || !valid(*vote)) return;
+    take(env, *vote, out);
+    // A cheater's vote may have justified this source for some validators only. Until all know of it, they
+    // vote from different sources, and nothing becomes final.
+    if (justified_.rbegin()->height < vote->source.height && asked_for_ != vote->source.height) {
+      asked_for_ = vote->source.height;
+      out.send(from, chain::Word{codec::encode(Word(AskVotes{asked_for_}))});
+    }
   } else if (const auto* evidence = std::get_if<Evidence>(&*said)) {
     if (!convicted_.contains(evidence->one.validator) && valid(*evidence)) convict(*evidence, out);
   } else {

@@ -90,6 +90,7 @@ class ProofOfStake : public chain::Follower {
   std::optional<Vote> last_;  // this node's own: it contradicts none before it
   Ticket last_durable_;
   std::uint64_t turns_ = 0;
+  std::uint64_t asked_for_ = 0;   // the height of a source that others have justified
   std::uint64_t asked_upto_ = 0;  // heights, for votes
 };
 

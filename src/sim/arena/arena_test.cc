@@ -251,9 +251,9 @@ TEST(Arena, SwimFindsItselfAgainWhereRefutationsWereLost) {
     EXPECT_EQ(run_seed(protocol, of_seed(seed, borne_by(protocol))).property, "") << "seed " << seed;
 }
 
-TEST(Arena, ProofOfStakeGoesOnAfterSeveralRestarts) {
+TEST(Arena, ProofOfStakeGoesOnAfterRestartsAndWithheldVotes) {
   const Standalone& protocol = *registry::find_standalone("pos");
-  for (const std::uint64_t seed : {7277U, 8514U, 9266U})
+  for (const std::uint64_t seed : {7277U, 8514U, 8618U, 9266U})
     EXPECT_EQ(run_seed(protocol, of_seed(seed, borne_by(protocol))).property, "") << "seed " << seed;
 }
 
