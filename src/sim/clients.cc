@@ -206,7 +206,12 @@ bool Clients::judge_doubt(const Asked& asked, std::size_t at) {
   Node& node = *asked.node;
   const Index place = stage_->checks.place_of(id_of(at)).index;
   const bool executed = !place.none() && place <= node.replica().applied();
-  const bool in_state = executed && place <= stage_->checks.restores(node.id()).last;
+  // No protocol announces the state of a later generation, so the checks hear of it only after this answer.
+  const auto just_received = [&here = node.replica()] {
+    return here.status().flushed == here.applied() &&
+           replica::State::read_generation(here.engine()).number > here.generation().number;
+  };
+  const bool in_state = executed && (place <= stage_->checks.restores(node.id()).last || just_received());
   const Duration waited = node.env().now - asked.local;
   if (executed && !in_state)
     stage_->checks.fail("known outcome",
