@@ -13,6 +13,7 @@ namespace {
 constexpr std::string_view http2_start = "PRI ";
 constexpr std::size_t write_turn = 256U << 10U;
 constexpr std::size_t lean_turn = 16U << 10U;  // while too much waits for clients
+constexpr int most_ticks_skipped = 100;        // TLS can block on output of its own, without a flush
 }  // namespace
 
 Hub::Hub(boost::asio::io_context& reactor, Handler& the_handler, Limits the_limits)
@@ -107,6 +108,11 @@ void Connection::flush_soon() {
 
 void Connection::flush() {
   dirty_ = false;
+  write_output();
+  plan_tick();
+}
+
+void Connection::write_output() {
   if (closed_ || !session_ || transport_->blocked()) return;
   std::string& out = hub_.write_buffer;
   out.clear();
@@ -127,6 +133,18 @@ void Connection::flush() {
 }
 
 void Connection::tick() {
+  check_time_outs();
+  next_tick_ = hub_.now + most_ticks_skipped * hub_.limits.tick;
+  plan_tick();
+}
+
+void Connection::plan_tick() {
+  if (!session_ || awaiting_head_ || shutting_down_ || transport_->blocked()) return tick_by(hub_.now);
+  tick_by(session_->next_tick());
+  if (session_->idle()) tick_by(last_activity_ + hub_.limits.idle_timeout);
+}
+
+void Connection::check_time_outs() {
   if (closed_) return;
   const auto now = hub_.now;
   const auto& limits = hub_.limits;
@@ -157,6 +175,7 @@ void Connection::begin_shutdown() {
 void Connection::close() {
   if (closed_) return;
   closed_ = true;
+  next_tick_ = {};
   hold(0);
   transport_->close();
   session_.reset();

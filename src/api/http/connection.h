@@ -2,6 +2,7 @@
 // session.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <string>
@@ -69,6 +70,8 @@ class Session {
   [[nodiscard]] virtual bool reading_head() const = 0;  // a request head has begun and is not complete
   virtual void tick(Clock::time_point now) = 0;         // deadlines of exchanges
   virtual void begin_shutdown() = 0;                    // finish what is open, take nothing new
+  // Before this time tick() has nothing to do. Asked after each flush and each tick.
+  [[nodiscard]] virtual Clock::time_point next_tick() const { return {}; }
   // Who goes on, if the protocol has just been changed. Asked for after each of the above.
   [[nodiscard]] virtual std::unique_ptr<Session> successor() { return nullptr; }
 };
@@ -92,6 +95,9 @@ class Connection final : public Transport::Observer {
   void flush();  // now; sessions use flush_soon()
   void flush_soon();
   void tick();
+  // The listener skips a connection until then: a look at each of thousands would cost more than their work.
+  [[nodiscard]] Clock::time_point next_tick() const { return next_tick_; }
+  void tick_by(Clock::time_point at) { next_tick_ = std::min(next_tick_, at); }
   void begin_shutdown();
   void close();
   [[nodiscard]] bool closed() const { return closed_; }
@@ -106,6 +112,9 @@ class Connection final : public Transport::Observer {
   void feed(std::string_view data);
   void hold(std::size_t unsent);
   void change_session();
+  void write_output();
+  void check_time_outs();
+  void plan_tick();
 
   Hub& hub_;
   std::unique_ptr<Transport> transport_;
@@ -114,6 +123,7 @@ class Connection final : public Transport::Observer {
   Clock::time_point head_since_;  // when the head being waited for began
   Clock::time_point last_activity_;
   Clock::time_point last_progress_;  // of output
+  Clock::time_point next_tick_;
   std::size_t last_unsent_ = 0;
   std::size_t held_ = 0;  // of the handler's backlog: what the transport could not send yet
   bool awaiting_head_ = true;

@@ -115,6 +115,10 @@ class Http1Session final : public Session {
     if (!exchange_ && body_since_ && now - *body_since_ > hub_.limits.body_timeout) fail(408);
   }
 
+  [[nodiscard]] Clock::time_point next_tick() const override {
+    return exchange_ || body_since_ ? hub_.now : Clock::time_point::max();
+  }
+
   [[nodiscard]] std::unique_ptr<Session> successor() override { return std::move(successor_); }
 
   void begin_shutdown() override {

@@ -220,6 +220,7 @@ void Http2Session::close_stream(Http2Stream& stream) {
     streams_[stream.slot_]->slot_ = stream.slot_;
   }
   streams_.pop_back();
+  if (streams_.empty()) next_deadline_ = Clock::time_point::max();
   owned->session_ = nullptr;  // calls of the receiver go nowhere from here on
   if (const ReceiverPtr receiver = std::move(owned->receiver_)) receiver->closed();
   hub_.streams->give(std::move(owned));
@@ -278,6 +279,12 @@ void Http2Session::tick(Clock::time_point now) {
     }
   }
   for (const auto& receiver : due) receiver->deadline();
+}
+
+Clock::time_point Http2Session::next_tick() const {
+  if (queued_output_ != 0 || ending_ || asked_ != Clock::time_point::max()) return hub_.now;
+  if (hub_.limits.ping_interval.count() == 0) return next_deadline_;
+  return std::min(next_deadline_, heard_ + hub_.limits.ping_interval);
 }
 
 void Http2Session::begin_shutdown() {

@@ -23,6 +23,7 @@ class Http2Session final : public Session {
   [[nodiscard]] bool idle() const override { return streams_.empty(); }
   [[nodiscard]] bool reading_head() const override { return !greeted_ || head_open_; }
   void tick(Clock::time_point now) override;
+  [[nodiscard]] Clock::time_point next_tick() const override;
   void begin_shutdown() override;
 
  private:

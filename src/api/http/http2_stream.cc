@@ -149,7 +149,9 @@ void Http2Stream::abort() {
 
 void Http2Stream::set_deadline(Clock::time_point at) {
   deadline_ = at;
-  if (session_ != nullptr) session_->next_deadline_ = std::min(session_->next_deadline_, at);
+  if (session_ == nullptr) return;
+  session_->next_deadline_ = std::min(session_->next_deadline_, at);
+  session_->connection_.tick_by(at);
 }
 
 // The data provider: one per stream, deferred while there is nothing to send. Trailers are submitted with the

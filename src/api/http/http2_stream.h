@@ -85,7 +85,7 @@ class StreamPool {
   }
 
  private:
-  static constexpr std::size_t kept = 4096;
+  static constexpr std::size_t kept = 16'384;
   std::vector<std::unique_ptr<Http2Stream>> free_;
 };
 

@@ -105,7 +105,7 @@ void Listener::adopt(Tcp::socket socket) {
   set_options(socket);
   if (connections_.empty()) hub_.now = Clock::now();
   auto connection = std::make_shared<Connection>(hub_, std::move(socket), tls_);
-  connections_.insert(connection);
+  connections_.push_back(connection);
   connection->start();
   arm_tick();
 }
@@ -123,9 +123,13 @@ void Listener::arm_tick() {
 
 void Listener::tick() {
   hub_.now = Clock::now();
-  for (auto at = connections_.begin(); at != connections_.end();) {
-    (*at)->tick();
-    at = (*at)->closed() ? connections_.erase(at) : std::next(at);
+  for (std::size_t i = connections_.size(); i-- > 0;) {
+    Connection& connection = *connections_[i];
+    if (hub_.now < connection.next_tick()) continue;
+    connection.tick();
+    if (!connection.closed()) continue;
+    connections_[i].swap(connections_.back());
+    connections_.pop_back();
   }
   if (shut_down_ && (connections_.empty() || hub_.now >= shutdown_at_)) {
     auto done = std::exchange(shut_down_, nullptr);

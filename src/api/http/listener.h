@@ -5,7 +5,7 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <unordered_set>
+#include <vector>
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -55,7 +55,7 @@ class Listener {
   boost::asio::steady_timer timer_;
   boost::asio::steady_timer accept_timer_;  // for another attempt
   bool ticking_ = false;
-  std::unordered_set<std::shared_ptr<Connection>> connections_;
+  std::vector<std::shared_ptr<Connection>> connections_;
   std::function<void()> shut_down_;
   Clock::time_point shutdown_at_;
   std::uint64_t accepted_ = 0;
