@@ -18,8 +18,10 @@ Error permits(const Users& users, const Caller& caller, const etcdserverpb::Dele
 // The lease may have keys of others: with it, the new one would end theirs.
 Error permits(const Users& users, const Caller& caller, const Put& put, const storage::Reader& reader) {
   if (const Error error = users.permits(caller, Need::write, put.key); error != Error::none) return error;
-  if (const Error error = users.permits_lease(caller, Need::write, put.lease, reader); error != Error::none)
-    return error;
+  if (put.lease != 0) {
+    const Error error = users.permits_lease(caller, Need::write, put.lease, reader);
+    if (error != Error::none) return error;
+  }
   return put.prev_kv ? users.permits(caller, Need::read, put.key) : Error::none;
 }
 
