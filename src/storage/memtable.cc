@@ -29,7 +29,7 @@ Memtable::Row& Memtable::row(Table table, std::string_view key) {
   const bool beyond = part.rows.empty() || part.rows.back().key < key;
   if (part.ascending && !beyond) {
     part.ascending = false;
-    part.index.reserve(part.rows.size() + 1);
+    part.index.reserve(std::max(part.rows.size() + 1, part.expected));
     for (Row& row : part.rows) part.index.insert(&row);
   }
   auto* memory = static_cast<char*>(keys_.allocate(std::max<std::size_t>(key.size(), 1), 1));
@@ -103,12 +103,22 @@ bool Memtable::empty() const {
 }
 
 void Memtable::walk_what(const Memtable& older) {
-  for (std::size_t i = 0; i < parts_.size(); ++i) parts_[i].walked = older.parts_[i].walked;
+  for (std::size_t i = 0; i < parts_.size(); ++i) {
+    parts_[i].walked = older.parts_[i].walked;
+    parts_[i].expected = older.parts_[i].rows.size();
+  }
 }
 
 bool Memtable::dismantle(std::size_t rows) {
   for (Part& part : parts_) {
-    for (; rows > 0 && !part.rows.empty(); --rows) part.rows.pop_front();
+    for (; rows > 0 && !part.rows.empty(); --rows) {
+      constexpr std::size_t ahead = 16;
+      if (part.rows.size() > 2 * ahead) {
+        __builtin_prefetch(&part.rows[2 * ahead].value);
+        __builtin_prefetch(part.rows[ahead].value.data());
+      }
+      part.rows.pop_front();
+    }
     if (!part.rows.empty()) return true;
   }
   return false;
@@ -170,8 +180,10 @@ std::vector<const Memtable::Row*> newest_rows(std::span<const std::shared_ptr<co
   }
   sort_rows(sorted);
   rows.clear();
+  std::uint64_t lead = 0;
   for (const auto& one : sorted) {
-    if (rows.empty() || rows.back()->key != one.row->key) rows.push_back(one.row);
+    if (rows.empty() || lead != one.lead || rows.back()->key != one.row->key) rows.push_back(one.row);
+    lead = one.lead;
   }
   return rows;
 }

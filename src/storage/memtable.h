@@ -75,6 +75,7 @@ class Memtable {
     boost::container::deque<Row> rows;  // std::deque takes memory even while it is empty
     bool ascending = true;  // so far every new key was beyond the last: found by bisection, needs no index
     boost::unordered_flat_set<Row*, Hash, Equal> index;
+    std::size_t expected = 0;  // rows; an index that grows reads every key again
     mutable Ordered ordered;
     mutable std::size_t linked = 0;  // how many rows `ordered` has; all of them once the table is walked
     mutable bool walked = false;

@@ -1,6 +1,7 @@
 #include "storage/rocks_database.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -11,10 +12,26 @@
 
 #include <rocksdb/sst_file_writer.h>
 
+#include "storage/prefetch.h"
+
 namespace quorate::storage::rocks {
 namespace {
 
 namespace fs = std::filesystem;
+
+// Flushes of scattered keys overlap the whole table, so a compaction rewrites all of it. A large table waits
+// until its new files hold about as many rows as it has. The bound is for scans, which seek in every file.
+void pace_compactions(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family, std::uint64_t flushed_rows) {
+  constexpr std::uint64_t least_rows = 10'000;  // compactions after smaller flushes cost little
+  std::uint64_t rows = 0;
+  if (flushed_rows < least_rows ||
+      !db.GetIntProperty(family, rocksdb::DB::Properties::kEstimateNumKeys, &rows))
+    return;
+  const auto files = static_cast<int>(std::bit_ceil(std::clamp<std::uint64_t>(rows / flushed_rows, 4, 16)));
+  if (files == db.GetOptions(family).level0_file_num_compaction_trigger) return;
+  db.SetOptions(family, {{"level0_file_num_compaction_trigger", std::to_string(files)}})
+      .PermitUncheckedError();
+}
 
 // The newest rows of `table` as a sorted file at `path`; false if there are none.
 IoResult<bool> write_file(const Database& database, Table table, const std::string& path,
@@ -31,12 +48,20 @@ IoResult<bool> write_file(const Database& database, Table table, const std::stri
   rocksdb::SstFileWriter file(files, database.db->GetOptions(family), family, true,
                               rocksdb::Env::IOPriority::IO_TOTAL, no_filter);
   auto status = file.Open(path);
-  for (const auto* row : rows) {
-    if (!status.ok()) break;
+  for (std::size_t i = 0; i < rows.size() && status.ok(); ++i) {
+    constexpr std::size_t ahead = 4;
+    if (i + 2 * ahead < rows.size()) {
+      __builtin_prefetch(&rows[i + 2 * ahead]->key);
+      __builtin_prefetch(&rows[i + 2 * ahead]->erased);
+      prefetch_text(rows[i + ahead]->key);
+      prefetch_text(rows[i + ahead]->value.view());
+    }
+    const auto* row = rows[i];
     status = row->erased ? file.Delete(slice(row->key)) : file.Put(slice(row->key), slice(row->value.view()));
   }
   if (status.ok()) status = file.Finish();
   if (!status.ok()) return std::unexpected(io_error("write", path, status));
+  if (!no_filter) pace_compactions(*database.db, family, rows.size());
   return true;
 }
 
