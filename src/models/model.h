@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <boost/describe.hpp>
@@ -68,6 +70,9 @@ class Model {
                                         storage::Transaction& txn, Pace& pace) {
     return begin(command, txn, pace);
   }
+
+  // A hint that these commands are likely to be applied next. It must not change the state.
+  virtual void prefetch_for(std::span<const std::string_view> /*commands*/) {}
 
   // After the last apply() of a batch: changes that need to be made only once for all of it.
   virtual void settle(storage::Transaction&) {}

@@ -227,6 +227,7 @@ bool State::apply_commands(models::Pace& pace, NodeId self, std::uint64_t incarn
     batch = is_signed(entry) ? open_signed(entry)
                              : codec::decode<CommandBatch>(entry.payload).value_or(CommandBatch{});
     next = 0;
+    announce(batch);
   }
   for (; next < batch.commands.size(); ++next) {
     const Command& command = batch.commands[next];
@@ -244,6 +245,14 @@ bool State::apply_commands(models::Pace& pace, NodeId self, std::uint64_t incarn
     }
   }
   return true;
+}
+
+void State::announce(const CommandBatch& batch) {
+  if (batch.commands.size() < 2 || !batch.successor.none()) return;
+  std::vector<std::string_view> commands;
+  commands.reserve(batch.commands.size());
+  for (const Command& command : batch.commands) commands.push_back(command.body.view());
+  model_->prefetch_for(commands);
 }
 
 // A member speaks for itself alone: a command in another's name could use up that one's numbers.

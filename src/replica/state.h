@@ -124,6 +124,7 @@ class State {
   bool apply_front(models::Pace& pace, NodeId self, std::uint64_t incarnation);
   bool apply_commands(models::Pace& pace, NodeId self, std::uint64_t incarnation);
   CommandBatch open_signed(const Entry& entry);
+  void announce(const CommandBatch& batch);
   void save_council();
   std::optional<Bytes> execute(const Command& command, models::Pace& pace);
   Bytes succeed(const Command& command, NodeId successor);

@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -81,6 +82,8 @@ class Engine : public Reader {
   virtual void put(Table table, std::string_view key, Bytes value) = 0;
   virtual void erase(Table table, std::string_view key) = 0;
   virtual void write(const Batch& batch);  // for many rows at once
+  // A hint that these rows are read next. Memory delivers many rows in about the time of one.
+  virtual void prefetch(Table /*table*/, std::span<const std::string_view> /*keys*/) const {}
   // Why a write could not be done, where that stops no process: of a staging engine. Flushes tell it too.
   [[nodiscard]] virtual std::optional<IoError> failure() const { return std::nullopt; }
   // Called on the writing thread. One flush at a time: the next one begins after the job of the last one ran,

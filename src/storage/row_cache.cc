@@ -8,6 +8,8 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <xxhash.h>
 
+#include "storage/prefetch.h"
+
 namespace quorate::storage {
 namespace {
 
@@ -21,36 +23,51 @@ struct RowName {
 
 // One allocation: this header, then the key, then the value.
 struct CachedRow {
+  static constexpr std::size_t slack = 4;  // revisions and versions in a value get more digits
+
   std::uint32_t place;  // in the ring of its shard
   std::uint16_t key_size;
   std::uint16_t value_size;
+  std::uint16_t room;  // for the value, which may grow a little in place
   Table table;
   bool used;  // since the hand last passed it
 
   char* text() { return reinterpret_cast<char*>(this) + sizeof(CachedRow); }
   std::string_view key() { return {text(), key_size}; }
   std::string_view value() { return {text() + key_size, value_size}; }
+  bool is(Table of, std::string_view name) { return table == of && key() == name; }
+  bool overwrite(std::string_view with) {
+    if (with.size() > room || with.size() + 8 * slack < room) return false;
+    value_size = static_cast<std::uint16_t>(with.size());
+    with.copy(text() + key_size, with.size());  // std::ranges::copy of g++ 12 moves single bytes
+    return true;
+  }
 };
 
 // Evicts by the clock algorithm. Of two keys with one hash, it holds the one that was stored last.
 class RowShard {
  public:
+  CachedRow* with_hash(std::uint64_t hash) {
+    const auto found = rows_.find(hash);
+    return found == rows_.end() ? nullptr : found->second.get();
+  }
+
   CachedRow* find(const RowName& name) {
-    const auto found = rows_.find(name.hash);
-    if (found == rows_.end()) return nullptr;
-    CachedRow* row = found->second.get();
-    return row->table == name.table && row->key() == name.key ? row : nullptr;
+    CachedRow* row = with_hash(name.hash);
+    return row != nullptr && row->is(name.table, name.key) ? row : nullptr;
   }
 
   void store(const RowName& name, std::string_view value, std::uint64_t capacity) {
     drop(name.hash);
-    const std::size_t size = name.key.size() + value.size();
+    const std::size_t size = name.key.size() + value.size() + CachedRow::slack;
     if (size > UINT16_MAX || size + overhead > capacity) return;
     while (bytes_ + size + overhead > capacity) evict();
     Owned row(new (::operator new(sizeof(CachedRow) + size)) CachedRow{
         static_cast<std::uint32_t>(ring_.size()), static_cast<std::uint16_t>(name.key.size()),
-        static_cast<std::uint16_t>(value.size()), name.table, false});
-    std::ranges::copy(value, std::ranges::copy(name.key, row->text()).out);
+        static_cast<std::uint16_t>(value.size()), static_cast<std::uint16_t>(value.size() + CachedRow::slack),
+        name.table, false});
+    name.key.copy(row->text(), name.key.size());
+    row->overwrite(value);
     ring_.push_back(row.get());
     rows_.emplace(name.hash, std::move(row));
     bytes_ += size + overhead;
@@ -60,7 +77,7 @@ class RowShard {
     const auto found = rows_.find(hash);
     if (found == rows_.end()) return;
     const CachedRow& row = *found->second;
-    bytes_ -= overhead + row.key_size + row.value_size;
+    bytes_ -= overhead + row.key_size + row.room;
     ring_.back()->place = row.place;
     ring_[row.place] = ring_.back();
     ring_.pop_back();
@@ -95,9 +112,10 @@ class CachedEngine final : public Engine {
 
   bool get(Table table, std::string_view key, std::string& value) const override {
     const RowName name(table, key);
-    if (CachedRow* row = shard(name).find(name)) {
-      row->used = true;
-      value.assign(row->value());
+    last_read_ = shard(name).find(name);
+    if (last_read_ != nullptr) {
+      last_read_->used = true;
+      value.assign(last_read_->value());
       return true;
     }
     read_[std::to_underlying(table)] = true;
@@ -110,14 +128,34 @@ class CachedEngine final : public Engine {
   }
 
   void put(Table table, std::string_view key, Bytes value) override {
-    if (read_[std::to_underlying(table)]) update({table, key}, value.view());
+    if (read_[std::to_underlying(table)]) update(table, key, value.view());
     engine_->put(table, key, std::move(value));
   }
 
   void erase(Table table, std::string_view key) override {
     const RowName name(table, key);
+    last_read_ = nullptr;
     shard(name).drop(name.hash);
     engine_->erase(table, key);
+  }
+
+  // Short loops whose steps do not depend on each other: the processor overlaps their waits.
+  void prefetch(Table table, std::span<const std::string_view> keys) const override {
+    constexpr std::size_t group = 64;
+    std::array<std::uint64_t, group> hashes{};
+    std::array<CachedRow*, group> rows{};
+    while (!keys.empty()) {
+      const std::size_t count = std::min(group, keys.size());
+      for (std::size_t i = 0; i < count; ++i) hashes[i] = RowName(table, keys[i]).hash;
+      for (std::size_t i = 0; i < count; ++i) {
+        rows[i] = shards_[hashes[i] % shard_count].with_hash(hashes[i]);
+        __builtin_prefetch(rows[i]);
+      }
+      for (CachedRow* row : std::span(rows).first(count)) {
+        if (row != nullptr) prefetch_text(row->value());
+      }
+      keys = keys.subspan(count);
+    }
   }
 
   [[nodiscard]] std::unique_ptr<Cursor> cursor(Table table) const override { return engine_->cursor(table); }
@@ -135,19 +173,20 @@ class CachedEngine final : public Engine {
 
   RowShard& shard(const RowName& name) const { return shards_[name.hash % shard_count]; }
 
-  void update(const RowName& name, std::string_view value) {
+  void update(Table table, std::string_view key, std::string_view value) {
+    if (last_read_ != nullptr && last_read_->is(table, key) && last_read_->overwrite(value)) return;
+    const RowName name(table, key);
     CachedRow* row = shard(name).find(name);
-    if (row != nullptr && row->value_size == value.size()) {
-      std::ranges::copy(value, row->text() + row->key_size);
-    } else if (row != nullptr || name.hash == last_missing_) {
-      shard(name).store(name, value, shard_bytes_);
-    }
+    if (row != nullptr ? row->overwrite(value) : name.hash != last_missing_) return;
+    last_read_ = nullptr;
+    shard(name).store(name, value, shard_bytes_);
   }
 
   std::unique_ptr<Engine> engine_;
   std::uint64_t shard_bytes_;
   mutable std::array<RowShard, shard_count> shards_;
   mutable std::array<bool, table_count> read_{};  // the tables that may have rows here
+  mutable CachedRow* last_read_ = nullptr;        // most puts replace it; reset where a row may be dropped
   mutable std::uint64_t last_missing_ = 0;        // a row that is created after a lookup counts as read
 };
 

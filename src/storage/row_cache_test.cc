@@ -1,6 +1,7 @@
 #include "storage/row_cache.h"
 
 #include <string>
+#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -45,10 +46,17 @@ TEST_F(RowCache, AlwaysAgreesWithItsEngine) {
   for (int step = 0; step < 50'000; ++step) {
     const std::string key = std::to_string(rng.below(500));
     const auto from = static_cast<Table>(rng.below(2));
-    const std::size_t size = rng.below(100) == 0 ? 70'000 : 50 * rng.below(3);
-    switch (rng.below(4)) {
+    const std::size_t size = rng.below(100) == 0 ? 70'000 : 50 * rng.below(3) + rng.below(8);
+    switch (rng.below(6)) {
       case 0: cached_->erase(from, key); break;
       case 1: cached_->put(from, key, Bytes::copy(std::string(size, static_cast<char>(step)))); break;
+      case 2: cached_->prefetch(from, std::vector<std::string_view>(70, key)); break;
+      case 3:
+        (void)read(*cached_, key, from);
+        if (rng.below(4) == 0) cached_->erase(from, key);
+        for (const std::size_t each : {size, size + 20, size})
+          cached_->put(from, key, Bytes::copy(std::string(each, static_cast<char>(step))));
+        break;
       default: ASSERT_EQ(read(*cached_, key, from), read(*below_, key, from)) << step;
     }
   }

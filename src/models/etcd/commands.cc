@@ -19,6 +19,8 @@ constexpr std::size_t expiries_per_tick = 1000;
 // What the reads within one command may take: every replica does them, and does nothing else meanwhile.
 constexpr std::size_t command_rows = 1'000'000;
 constexpr std::size_t command_bytes = 64U << 20U;
+// Fewer keys stay in the processor's cache.
+constexpr std::int64_t keys_worth_prefetching = 256;
 
 void append_lease(std::string& body, std::int64_t id, std::int64_t ttl) {
   wire::append_int(body, 2, id);
@@ -105,6 +107,19 @@ Error Implementation::execute(Op op, std::string_view request, Writer& writer, s
     case Op::lease_keep_alive: return keep_alive(request, txn, body_);
     default: return Error::malformed;
   }
+}
+
+void Implementation::prefetch_for(std::span<const std::string_view> commands) {
+  if (state_.keys < keys_worth_prefetching) return;
+  std::vector<std::string_view> keys;
+  keys.reserve(commands.size());
+  Caller caller;
+  for (std::string_view command : commands) {
+    if (!take_caller(command, caller) || !command.starts_with(static_cast<char>(Op::put))) continue;
+    wire::Fields fields(command.substr(1));
+    if (fields.next() && fields.is(1, wire::Type::bytes)) keys.push_back(fields.bytes());
+  }
+  engine_->prefetch(table::current, keys);
 }
 
 Error Implementation::put(std::string_view request, Writer& writer) {

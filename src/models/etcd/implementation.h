@@ -43,6 +43,7 @@ class Implementation final : public EtcdModel {
   Bytes apply(const Bytes& command, storage::Transaction& txn) override;
   std::optional<Bytes> begin(const Bytes& command, storage::Transaction& txn, Pace& pace) override;
   std::optional<Bytes> go_on() override { return batch_ ? go_on_batch() : steps(); }
+  void prefetch_for(std::span<const std::string_view> commands) override;
   void settle(storage::Transaction& txn) override;
   void forget_nodes(storage::Transaction& txn) override;
   void committed(Index) override;
