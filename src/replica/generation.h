@@ -49,6 +49,9 @@ struct Succession {
   std::string to;    // the next one's
   std::vector<Member> members =
       {};  // of the next one, where a Byzantine protocol ends or begins; empty: the same
+  // What the asker had applied. No entry names the first members, so a node that joined may get here without
+  // knowing any. Then no entry has changed them, and these are the first.
+  Membership known = {};
 };
 struct SuccessionResult {
   bool done = false;
@@ -65,7 +68,7 @@ inline constexpr const char* generation_key = "host/generation";
 
 BOOST_DESCRIBE_STRUCT(Past, (), (protocol, end))
 BOOST_DESCRIBE_STRUCT(Generation, (), (number, protocol, past))
-BOOST_DESCRIBE_STRUCT(Succession, (), (ends, from, to, members))
+BOOST_DESCRIBE_STRUCT(Succession, (), (ends, from, to, members, known))
 BOOST_DESCRIBE_STRUCT(SuccessionResult, (), (done, now))
 BOOST_DESCRIBE_STRUCT(GenerationRecord, (), (generation, begins))
 

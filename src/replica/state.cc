@@ -291,6 +291,7 @@ bool State::may_succeed(const std::vector<Member>& members) const {
 // Not while a change of members is half done: not every protocol can begin with two sets of voters.
 Bytes State::succeed(const Command& command, NodeId successor) {
   const auto asked = codec::decode<Succession>(command.body);
+  if (asked && reached_.membership.members.empty()) apply_membership(asked->known);
   bool counts = asked && asked->ends == generation_.number && !asked->to.empty() &&
                 !reached_.membership.joint() && reached_.membership.departing.empty();
   if (counts && is_signed(waiting_.front())) {

@@ -11,6 +11,8 @@ void Replica::change_protocol(Env& env, const std::string& protocol, GenerationD
   if (next == nullptr || next->begin_with == nullptr) return done(std::unexpected(Failure::invalid));
   if (byzantine()) return guard_.motions().change_protocol(env, protocol, std::move(done));
   Succession succession{now.number, now.protocol, protocol};
+  succession.known = common_.state.applied().membership;
+  if (succession.known.members.empty()) return done(std::unexpected(Failure::change_pending));
   if (next->make_byzantine) {
     succession.members = common_.membership.members;  // with the same contexts at all (bft/contexts.h)
     if (!common_.state.may_succeed(succession.members)) return done(std::unexpected(Failure::invalid));

@@ -192,10 +192,12 @@ TEST(Reproduce, SaysWhatDiffersFromTheUsual) {
 }
 
 // Seeds that once found a bug, from tests/regressions/sim.txt, and what it was: protocol, seed, and perhaps
-// the model, `damaged-majority`, kinds of faults for --together.
+// the model, `changes`, `damaged-majority`, kinds of faults for --together.
 void set_option(Options& options, const std::string& word) {
   if (word == "etcd" || word == "znode") {
     options.model = word;
+  } else if (word == "changes") {
+    options.changes.assign(registry::all().begin(), registry::all().end());
   } else if (word == "damaged-majority") {
     options.damaged_majority = true;
   } else {
