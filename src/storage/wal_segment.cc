@@ -149,7 +149,7 @@ IoResult<void> SegmentWriter::write(WriteBuffer& buffer) {
   std::memset(buffer.room(padded - content), 0, padded - content);
   write_ahead(end);
   char* const begin = buffer.data() - tail_.size();
-  std::ranges::copy(tail_, begin);
+  tail_.copy(begin, tail_.size());
   const std::string_view whole(begin, tail_.size() + padded);
   if (auto written = file_->write(offset_ - tail_.size(), whole); !written) return written;
   const std::uint64_t start = offset_ - tail_.size();
