@@ -4,6 +4,7 @@
 // which a snapshot tells, too. The leader goes on in the same ballot once enough of the new acceptors have
 // promised it; those of the old configuration that stay already have.
 #include <algorithm>
+#include <utility>
 
 #include "core/codec.h"
 #include "replog/multi_paxos/configuration.h"
@@ -34,10 +35,25 @@ void MultiPaxos::ask(Context& c, replicated_log::Reconfigure& request) {
   if (next.members == now.members && (known || !same))
     return c.out.emit(replicated_log::MembershipChanged{now, configurations_.back().index, true});
   if (!same) return refuse(c, request.id, Refusal::superseded);
+  if (!could_prepare(next, c.env.now)) return refuse(c, request.id, Refusal::unhealthy);
   change_ = request.id;
   const Change change{std::move(next.members), {}, {}, now.members, configurations_.back().index};
   queue_.push_back({request.id, EntryKind::membership, codec::encode(change)});
   pump(c);
+}
+
+// The host sees to it that a majority of the future voters answers. With a small `accept_quorum` phase 1
+// needs more, and without them nothing is decided any more, not even the undoing of this change.
+bool MultiPaxos::could_prepare(const Membership& next, Instant now) const {
+  const auto voters = next.voters();
+  const std::size_t needed = Quorums::of(voters.size(), options_.accept_quorum, smallest_quorum_).phase1;
+  if (needed == quorum::majority(voters.size()) || voters == voters_) return true;
+  const auto answering = std::ranges::count_if(voters, [&](NodeId id) {
+    const Peer* peer = find(id);
+    return id == settings_.self ||
+           (peer != nullptr && !peer->executed.none() && peer->heard + settings_.election_timeout >= now);
+  });
+  return std::cmp_greater_equal(answering, needed);
 }
 
 // A voter that lacks much of the log would keep the cluster waiting as soon as its vote is needed. Where the

@@ -214,6 +214,7 @@ class MultiPaxos {
   void use_configuration();
   void rebuild_peers(Instant now);
   [[nodiscard]] const Membership& membership_at(Index index) const;
+  [[nodiscard]] bool could_prepare(const Membership& next, Instant now) const;
   [[nodiscard]] bool learners_ready(const Membership& next) const;
   [[nodiscard]] bool sole_voter() const { return voters_.size() == 1 && voters_.front() == settings_.self; }
 

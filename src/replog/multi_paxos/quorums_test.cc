@@ -41,6 +41,26 @@ TEST(MultiPaxosQuorums, TheRepairOfALogKeepsTheSmallQuorum) {
   EXPECT_FALSE(rejoin(n3, records, std::nullopt)) << "the lost log may have held the only copy of a value";
 }
 
+TEST(MultiPaxosQuorums, AVoterWhosePromiseIsNeededMustAnswerFirst) {
+  World world(1, {}, test::membership_of({1, 2, 3}), 4096, {.accept_quorum = 1});
+  world.joiner = {n4};
+  const NodeId leader = world.lead();
+  const auto add = [&](Role role) {
+    auto members = test::membership_of({1, 2, 3, 4}).members;
+    members.back().role = role;
+    world.cluster.run_for(1s);
+    world.cluster.ask(leader, rl::Reconfigure{++world.request, members, {}});
+    world.cluster.run_for(1s);
+    return world.in_force(leader).size();
+  };
+  EXPECT_EQ(add(Role::voter), 3U);
+  EXPECT_EQ(world.nodes[leader].refused.at(0).reason, rl::Refusal::unhealthy);
+  world.cluster.start(n4);
+  add(Role::learner);
+  EXPECT_EQ(add(Role::voter), 4U);
+  EXPECT_EQ(world.nodes[leader].refused.size(), 1U);
+}
+
 TEST(MultiPaxosQuorums, EachStartMayHaveAnotherSetting) {
   for (std::uint64_t seed = 0; seed < 200 && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
