@@ -32,6 +32,7 @@ struct HostedKeyspace {
   std::string protocol{};
   std::uint64_t generation = 0;          // so many changes of protocol came before it
   std::vector<std::string> abilities{};  // of its model, beyond those of the first release
+  std::string model{};                   // empty: not told
   friend bool operator==(const HostedKeyspace&, const HostedKeyspace&) = default;
 };
 struct Hosted {  // what a node carries, and could; the first release says nothing of it
@@ -107,7 +108,7 @@ struct Pong {
 
 using Control = std::variant<Hello, Welcome, Refuse, Invite, Ping, Pong, Challenge, Proof>;
 
-BOOST_DESCRIBE_STRUCT(HostedKeyspace, (), (name, protocol, generation, abilities))
+BOOST_DESCRIBE_STRUCT(HostedKeyspace, (), (name, protocol, generation, abilities, model))
 BOOST_DESCRIBE_STRUCT(Hosted, (), (keyspaces, protocols))
 BOOST_DESCRIBE_STRUCT(Hello, (), (version, cluster, from, to, instance, peer_urls, claims, hosted, nonce))
 BOOST_DESCRIBE_STRUCT(Proof, (), (key, signature))

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <system_error>
 
+#include "storage/posix_disk.h"
 #include "storage/wal_format.h"
 
 namespace quorate::runtime {
@@ -11,6 +13,8 @@ namespace {
 
 namespace fs = std::filesystem;
 using Holds = std::expected<bool, std::string>;
+
+constexpr std::string_view model_prefix = "model-";
 
 // Whether any entry is wanted, as `wanted` says of each.
 template <class Wanted>
@@ -53,6 +57,23 @@ std::expected<std::vector<std::string>, std::string> states_held(const std::stri
   if (!looked) return std::unexpected(looked.error());
   std::ranges::sort(found);
   return found;
+}
+
+std::expected<std::string, std::string> noted_model(const std::string& path) {
+  std::string model;
+  const auto looked = any_in(path, [&](const fs::path& file) -> Holds {
+    const std::string name = file.filename().string();
+    if (name.starts_with(model_prefix)) model = name.substr(model_prefix.size());
+    return !model.empty();
+  });
+  if (!looked) return std::unexpected(looked.error());
+  return model;
+}
+
+bool note_model(const std::string& path, const std::string& model) {
+  if (noted_model(path) == model) return true;
+  return std::ofstream(fs::path(path) / (std::string(model_prefix) + model)) &&
+         storage::sync_directory_at(path);
 }
 
 }  // namespace quorate::runtime

@@ -17,4 +17,9 @@ namespace quorate::runtime {
 // The keyspaces whose state was begun there.
 [[nodiscard]] std::expected<std::vector<std::string>, std::string> states_held(const std::string& path);
 
+// The data model of the keyspace whose state is in this directory; empty if none is noted.
+[[nodiscard]] std::expected<std::string, std::string> noted_model(const std::string& path);
+// False if the disk refuses. The note is a file's name, so no crash leaves half of it.
+[[nodiscard]] bool note_model(const std::string& path, const std::string& model);
+
 }  // namespace quorate::runtime

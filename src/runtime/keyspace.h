@@ -41,6 +41,7 @@ struct KeyspaceConfig {
   // Those that it may be changed to while it runs: registry::served(). Its data may be of any of them by now.
   std::span<const Descriptor> may_run;
   bool at_first = false;  // the configured one counts for new data only: other data goes on under its own
+  std::string model_name = {};  // if given, data and members with another one are refused
 
   [[nodiscard]] Descriptor descriptor() const;  // of the configured protocol, whichever way it was given
   [[nodiscard]] std::vector<Descriptor> protocols() const;     // that one first
@@ -64,6 +65,7 @@ class Keyspace final : public Participant, private replica::Host {
   void change_protocol(std::string protocol, replica::GenerationDone done);
 
   [[nodiscard]] const std::string& name() const { return config_.name; }
+  [[nodiscard]] const std::string& model_name() const { return config_.model_name; }
   [[nodiscard]] const std::string& protocol_name() const { return replica_->generation().protocol; }
   [[nodiscard]] const replica::Generation& generation() const { return replica_->generation(); }
   [[nodiscard]] KeyspaceId id() const { return id_; }

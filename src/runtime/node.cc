@@ -9,6 +9,7 @@
 
 #include "core/id_text.h"
 #include "runtime/clock.h"
+#include "runtime/holdings.h"
 #include "runtime/restore.h"
 #include "runtime/time_slice.h"
 #include "storage/posix_disk.h"
@@ -222,6 +223,9 @@ std::expected<void, std::string> Node::add_keyspace(KeyspaceConfig config, Recov
     const std::string its(protocol.name);
     if (!its.empty() && std::ranges::find(protocols_, its) == protocols_.end()) protocols_.push_back(its);
   }
+  if (!config.model_name.empty() && !note_model(state_path(name), config.model_name))
+    spdlog::warn("keyspace {}: can not note its model in {}; the next start tries again", name,
+                 state_path(name));
   config.settings.self = config_.identity.node;
   config.settings.initial = first_membership(config_.identity);
   config.replica.self = config_.identity.node;

@@ -1,6 +1,6 @@
-// What the members of a cluster must agree on: which keyspaces there are, and which protocol each is of. It
-// is compared at a node's start with its data, and at each connection with the other's; what does not fit is
-// refused in a line that names both sides. What changes while they run, all must be able to follow.
+// What the members of a cluster must agree on: which keyspaces there are, and with which protocol and model.
+// It is compared at a node's start with its data, and at each connection with the other's; what does not fit
+// is refused in a line that names both sides. What changes while they run, all must be able to follow.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -28,6 +28,9 @@ std::vector<std::string> without(const std::vector<std::string>& names,
   return left;
 }
 
+// An empty name fits any other.
+bool differ(const std::string& a, const std::string& b) { return a != b && !a.empty() && !b.empty(); }
+
 }  // namespace
 
 // One that is new, or not configured any more, is nothing unusual. One of each looks like another name for
@@ -51,6 +54,13 @@ std::expected<void, std::string> Node::check_keyspaces(
     spdlog::warn("data directory {} also holds the keyspace {}, which is not configured", directory_.path(),
                  quoted(missing));
   for (const auto& keyspace : config_.keyspaces) {
+    const auto model = noted_model(state_path(keyspace.name));
+    if (!model) return std::unexpected(model.error());
+    if (differ(*model, keyspace.model_name)) {
+      return std::unexpected(fmt::format(
+          R"(keyspace '{0}': its data is of the model "{1}", the configuration says "{2}": say model = "{1}")",
+          keyspace.name, *model, keyspace.model_name));
+    }
     const auto found = recovered.find(keyspace_id(keyspace.name));
     if (found == recovered.end()) continue;
     const auto protocols = keyspace.protocols();
@@ -71,8 +81,8 @@ net::Hosted Node::hosted() const {
   net::Hosted mine;
   for (const auto& [id, keyspace] : keyspaces_) {
     const auto& generation = keyspace->generation();
-    mine.keyspaces.push_back(
-        {keyspace->name(), generation.protocol, generation.number, keyspace->model().abilities()});
+    mine.keyspaces.push_back({keyspace->name(), generation.protocol, generation.number,
+                              keyspace->model().abilities(), keyspace->model_name()});
   }
   mine.protocols = protocols_;
   return mine;
@@ -95,13 +105,19 @@ std::optional<std::string> Node::misfit(NodeId peer, const net::Hosted& theirs) 
     }
     const auto same = std::ranges::find(theirs.keyspaces, keyspace->name(), &net::HostedKeyspace::name);
     const bool known = same != theirs.keyspaces.end();
+    if (known && differ(same->model, keyspace->model_name())) {
+      return fmt::format(
+          "the keyspace '{}' has the model {} at {}, and {} at {}: configure the same for all, and empty the "
+          "data directory of the node that had the wrong one",
+          keyspace->name(), keyspace->model_name(), here, same->model, there);
+    }
     const auto lacks =
         without(keyspace->model().relies_on(), known ? same->abilities : std::vector<std::string>());
     if (!lacks.empty() && (known || theirs.keyspaces.empty()))
       return fmt::format("{} runs a release that does not know the {} that the keyspace '{}' has: upgrade it",
                          there, fmt::join(lacks, ", "), keyspace->name());
     if (same == theirs.keyspaces.end() || same->generation != generation.number) continue;
-    if (same->protocol != generation.protocol && !same->protocol.empty() && !generation.protocol.empty()) {
+    if (differ(same->protocol, generation.protocol)) {
       return fmt::format(
           "the keyspace '{}' is of the protocol {} at {}, and of {} at {}: configure the same for "
           "all, that of the members that have data",

@@ -98,5 +98,17 @@ TEST_F(FitTest, ACommandWaitsUntilAllMembersKnowIt) {
   EXPECT_FALSE(all_able({})) << "the first release says nothing";
 }
 
+TEST_F(FitTest, ABrokenInvariantStopsTheNodeWithItsReason) {
+  auto c = config();
+  c.keyspaces.front().protocol = [](const rl::Settings& settings, Recovered recovered) {
+    auto solo = std::make_unique<Solo>(settings, std::move(recovered));
+    solo->broken = "two leaders";
+    return solo;
+  };
+  const auto ended = with_node(std::move(c), [](Node&) {});
+  ASSERT_FALSE(ended);
+  EXPECT_THAT(ended.error(), testing::HasSubstr("an invariant is broken: two leaders"));
+}
+
 }  // namespace
 }  // namespace quorate::runtime::test

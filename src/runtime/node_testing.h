@@ -44,9 +44,11 @@ class Solo final : public rl::Protocol {
       commit(persisted->upto);
     }
   }
-  std::optional<std::string> check_invariants() const override { return std::nullopt; }
+  std::optional<std::string> check_invariants() const override { return broken; }
   std::string describe() const override { return "solo"; }
   std::string explain(const Bytes&) const override { return "{}"; }
+
+  std::optional<std::string> broken;
 
  private:
   void emit(rl::Event event) { effects_.push_back(Emit<rl::Event>{std::move(event), {}}); }

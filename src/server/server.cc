@@ -75,6 +75,7 @@ std::expected<runtime::KeyspaceConfig, std::string> keyspace_config(const Keyspa
   out.runs = *std::move(runs);
   out.at_first = keyspace.protocol_at_first;
   out.model = [make = (*model)->make, most = budget.answers] { return make(most); };
+  out.model_name = (*model)->name;
   out.settings.heartbeat = keyspace.heartbeat;
   out.settings.election_timeout = keyspace.election_timeout;
   out.replica.flush_after_entries = keyspace.flush_after_entries;

@@ -152,6 +152,8 @@ def the_data_keeps_its_protocol_and_its_name():
         refused(node, [node], 'its data is of the protocol "raft", the configuration says "paxos"', protocol='paxos')
         refused(node, [node], "holds the keyspace 'default', and the configuration has 'defualt' instead",
                 keyspace='defualt')
+        refused(node, [node], 'its data is of the model "etcd", the configuration says "zookeeper"',
+                more='model = "zookeeper"\n')
         node.start([node])
         serving(node.client)
         change(node, 'paxos')
@@ -174,6 +176,10 @@ def members_that_do_not_agree_do_not_connect():
         nodes[2].start(nodes, keyspace='defualt')
         wait_for('both to be refused', lambda: "is of the protocol raft at node 1, and of paxos at node 2" in
                  nodes[0].log() and "node 1 has the keyspace 'default', and node 3 has 'defualt' instead" in nodes[0].log())
+        stop(nodes[2].process)
+        shutil.rmtree(nodes[2].path)
+        nodes[2].start(nodes, more='model = "zookeeper"\n')
+        wait_for('the model to be refused', lambda: 'the model etcd at node 1, and zookeeper at node 3' in nodes[0].log())
     finally:
         stop(*(node.process for node in nodes))
 
