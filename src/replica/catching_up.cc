@@ -11,7 +11,6 @@ namespace {
 // What begins a leadership is small.
 constexpr std::size_t most_early = 256;
 constexpr std::size_t most_early_bytes = 16U << 10U;  // of each
-constexpr std::size_t rest_bytes = 1U << 20U;         // of one Rest
 
 }  // namespace
 
@@ -47,7 +46,8 @@ void CatchingUp::on_frame(const Env& env, NodeId from, const AskRest& frame) {
   if (common_.wary && common_.membership.find(from) == nullptr) return;
   const Index end = state.generation().end_of(frame.generation);
   if (!end.none() && frame.from > end) return;  // it has everything, and will apply it
-  auto entries = frame.from.none() ? std::vector<Entry>() : state.recent(frame.from, end, rest_bytes);
+  auto entries = frame.from.none() ? std::vector<Entry>()
+                                   : state.recent(frame.from, end, common_.config.recent_bytes / 4);
   if (!entries.empty()) {
     const bool last = entries.back().index == end;
     return common_.send(from, Rest{frame.generation, std::move(entries), last});
@@ -58,6 +58,8 @@ void CatchingUp::on_frame(const Env& env, NodeId from, const AskRest& frame) {
 std::optional<rl::Committed> CatchingUp::on_frame(const Env& env, NodeId from, Rest&& frame) {
   const bool wanted = frame.generation == common_.lineage.now().number && !common_.generation_is_over();
   if (!wanted || frame.entries.empty()) return std::nullopt;
+  // The log is already cut for a received state. That state comes first.
+  if (common_.lineage.cut() > common_.state.applied().index) return std::nullopt;
   const Index upto = frame.entries.back().index;
   for (Entry& entry : frame.entries) {
     if (entry.index == sure_of().next()) rest_.push_back(std::move(entry));

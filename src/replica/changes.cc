@@ -128,7 +128,7 @@ void Changes::membership_changed(const rl::MembershipChanged& event) {
   if (event.committed) {  // with it what came of them; not of those that waited for this
     std::erase_if(reconfigurations_of_others_, [&](const auto& asked) { return !held_.holds(asked.first); });
   }
-  if (event.done != 0) ended(event.done, std::nullopt);
+  if (event.done != 0) lasting_ = event.done;
   finish_in_force();
 }
 
@@ -146,6 +146,7 @@ void Changes::ended(std::uint64_t id, std::optional<rl::Refusal> refusal) {
 
 // What was asked of it comes to nothing there, and is asked of the next one.
 void Changes::protocol_ended() {
+  lasting_ = 0;
   for (const auto* askers : {&reconfigurations_of_others_, &transfers_of_others_}) {
     for (const auto& [id, asker] : *askers) answer(asker, rl::Refusal::lost_leadership);
   }
@@ -161,6 +162,8 @@ bool Changes::in_force(const Change& change) const {
 }
 
 void Changes::finish_in_force() {
+  if (lasting_ != 0 && common_.state.idle() && !common_.generation_is_over())
+    ended(std::exchange(lasting_, 0), std::nullopt);
   for (auto it = own_.begin(); it != own_.end();) {
     if (!in_force(it->second)) {
       ++it;

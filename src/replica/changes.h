@@ -75,6 +75,8 @@ class Changes {
   Reads& reads_;
   HeldChanges held_;
   std::map<std::uint64_t, Change> own_;
+  // Done before its commit, unless a committed entry that is not applied yet ends the generation.
+  std::uint64_t lasting_ = 0;
   // Of other nodes, accepted here, by the protocol's id.
   std::map<std::uint64_t, Asker> transfers_of_others_;
   std::map<std::uint64_t, Asker> reconfigurations_of_others_;

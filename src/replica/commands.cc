@@ -106,6 +106,7 @@ void Commands::pump_successions(Env& env) {
   for (Command& command : std::exchange(successions_, {})) {
     if (common_.leads()) {
       if (propose_batch(env, {{command}, common_.config.self})) refuse(std::span(&command, 1), true);
+      common_.may_end_at = common_.lineage.last_entry();
     } else if (command.id.origin == common_.config.self) {
       common_.send(common_.leader, Forward{{std::move(command)}, true});
     } else {

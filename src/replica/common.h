@@ -26,6 +26,7 @@ struct Common {
   Common(Config settings, Host& its_host, storage::EngineHome& home, std::unique_ptr<storage::Engine> live,
          std::unique_ptr<models::Model> model)
       : config(std::move(settings)), host(its_host), state(home, std::move(live), std::move(model)) {
+    state.keep_recent(config.recent_bytes);
     committed = state.applied().index;
     membership = state.applied().membership;
   }
@@ -67,6 +68,7 @@ struct Common {
   bool ticking = false;
   bool wary = false;  // no single member is believed (bft/guard.h)
   std::uint64_t last_id = 0;
+  Index may_end_at;  // the end of the log when this leader last proposed a Succession
 
   // As its protocol told last.
   NodeId leader;

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -52,6 +53,9 @@ struct Succession {
   // What the asker had applied. No entry names the first members, so a node that joined may get here without
   // knowing any. Then no entry has changed them, and these are the first.
   Membership known = {};
+  // Where a Byzantine protocol begins. Its members compare whole states, and a node that joined or lost its
+  // state may have noted other departures than the rest.
+  std::optional<std::vector<NodeId>> departed = {};
 };
 struct SuccessionResult {
   bool done = false;
@@ -63,14 +67,17 @@ struct GenerationRecord {
   Generation generation;
   // The state it began from. Until that is flushed, the log keeps the entries that lead to it.
   SnapshotMeta begins;
+  // The membership entries among those that took effect. A protocol may leave a void one in its log, and is
+  // not there to say so at the next start. Absent: all took effect.
+  std::optional<std::vector<Index>> changes = {};
 };
 inline constexpr const char* generation_key = "host/generation";
 
 BOOST_DESCRIBE_STRUCT(Past, (), (protocol, end))
 BOOST_DESCRIBE_STRUCT(Generation, (), (number, protocol, past))
-BOOST_DESCRIBE_STRUCT(Succession, (), (ends, from, to, members, known))
+BOOST_DESCRIBE_STRUCT(Succession, (), (ends, from, to, members, known, departed))
 BOOST_DESCRIBE_STRUCT(SuccessionResult, (), (done, now))
-BOOST_DESCRIBE_STRUCT(GenerationRecord, (), (generation, begins))
+BOOST_DESCRIBE_STRUCT(GenerationRecord, (), (generation, begins, changes))
 
 [[nodiscard]] inline Generation next_generation(Generation now, const Succession& by, Index end) {
   constexpr std::size_t most_remembered = 256;

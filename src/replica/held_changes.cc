@@ -55,6 +55,8 @@ std::optional<rl::Refused> HeldChanges::pass_on(Env& env, rl::Reconfigure change
            state.removed(member.id);
   };
   const std::uint64_t id = change.id;
+  // Behind a Succession the change would be void, and could still keep that one from being committed.
+  if (state.applied().index < common_.may_end_at) return rl::Refused{id, rl::Refusal::busy, common_.leader};
   if (!change.base.empty()) {
     if (state.applied().index < common_.membership_index)
       return rl::Refused{id, rl::Refusal::busy, common_.leader};

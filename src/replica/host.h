@@ -80,6 +80,8 @@ struct Config {
   std::string protocol = {};
   replicated_log::Settings settings = {};
   Signing signing = {};
+  // Applied entries kept for members that miss the end of a generation. One that missed more gets a state.
+  std::size_t recent_bytes = 4U << 20U;
 };
 
 }  // namespace quorate::replica

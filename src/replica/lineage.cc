@@ -25,6 +25,15 @@ std::string names(std::span<const Descriptor> protocols) {
   return all;
 }
 
+void blank_void_changes(const GenerationRecord& record, std::vector<Entry>& log) {
+  if (!record.changes) return;
+  for (Entry& entry : log) {
+    if (entry.index > record.begins.index) return;
+    if (entry.kind == EntryKind::membership && !std::ranges::binary_search(*record.changes, entry.index))
+      entry = {entry.epoch, entry.index, EntryKind::noop, {}};
+  }
+}
+
 }  // namespace
 
 std::expected<Generation, std::string> recorded_generation(const std::map<RecordKey, Bytes>& records,
@@ -63,7 +72,10 @@ std::unique_ptr<Lineage::Protocol> Lineage::resume(Recovered recovered, Generati
   recall(recovered);
   auto record = recovered.records.extract(generation_key);
   if (record) {
-    if (auto decoded = codec::decode<GenerationRecord>(record.mapped())) begins_ = std::move(decoded->begins);
+    if (auto decoded = codec::decode<GenerationRecord>(record.mapped())) {
+      blank_void_changes(*decoded, recovered.log);
+      begins_ = std::move(decoded->begins);
+    }
   } else if (!now_.protocol.empty()) {
     this->record();
   }
@@ -98,7 +110,7 @@ void Lineage::recall(const Recovered& recovered) {
   for (const auto& [key, value] : recovered.records) {
     if (key != generation_key) records_.insert(key);
   }
-  last_ = recovered.snapshot ? recovered.snapshot->index : Index();
+  last_ = cut_ = recovered.snapshot ? recovered.snapshot->index : Index();
   if (!recovered.log.empty()) last_ = std::max(last_, recovered.log.back().index);
 }
 
@@ -113,9 +125,11 @@ std::unique_ptr<Lineage::Protocol> Lineage::begin(Generation next, const Snapsho
   }
   now_ = std::move(next);
   begins_ = state;
+  changes_.erase(changes_.upper_bound(state.index), changes_.end());
   begins_open_ = !durable;
   offset_ = ticket_;
   for (const auto& key : std::exchange(records_, {})) add(PutRecord{key, {}});
+  std::erase_if(rest, [&](const Entry& entry) { return entry.index <= cut_; });
   if (!rest.empty()) {
     add(TruncateFrom{rest.front().index});
     add(AppendEntries{std::move(rest)});
@@ -143,7 +157,10 @@ void Lineage::add(Write write) {
   due_.push_back(std::move(write));
 }
 
-void Lineage::record() { add(PutRecord{generation_key, codec::encode(GenerationRecord{now_, begins_})}); }
+void Lineage::record() {
+  const GenerationRecord written{now_, begins_, std::vector(changes_.begin(), changes_.end())};
+  add(PutRecord{generation_key, codec::encode(written)});
+}
 
 void Lineage::flushed(Index upto) {
   if (!begins_open_ || upto < begins_.index) return;
@@ -178,6 +195,8 @@ void Lineage::note(const Write& write) {
   } else {
     const Index behind = std::get<SnapshotTaken>(write).meta.index;
     last_ = std::max(last_, behind);
+    cut_ = std::max(cut_, behind);
+    changes_.erase(changes_.begin(), changes_.upper_bound(cut_));
     if (behind >= begins_.index) begins_open_ = false;
   }
 }

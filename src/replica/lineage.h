@@ -54,12 +54,16 @@ class Lineage {
   [[nodiscard]] std::unique_ptr<Protocol> begin(Generation next, const SnapshotMeta& state, bool durable,
                                                 std::vector<Entry> rest, NodeId first_leader);
   [[nodiscard]] Index begins() const { return begins_.index; }
+  void committed(const Entry& entry) {
+    if (entry.kind == EntryKind::membership) changes_.insert(entry.index);
+  }
   // The state is durable up to here.
   void flushed(Index upto);
 
   // A Persist of the protocol, as the host is to have it.
   void pass(Persist& persist);
   [[nodiscard]] Index last_entry() const { return last_; }  // of the log, once all is written
+  [[nodiscard]] Index cut() const { return cut_; }          // the log takes no entries up to here
   [[nodiscard]] Ticket inward(Ticket host) const {          // none: of an earlier generation
     return host.value <= offset_ ? Ticket() : Ticket(host.value - offset_);
   }
@@ -90,6 +94,8 @@ class Lineage {
   std::vector<Write> due_;  // stands in front of the next writes
   std::set<RecordKey> records_;
   Index last_;
+  Index cut_;
+  std::set<Index> changes_;   // committed membership entries behind the cut
   std::uint64_t offset_ = 0;  // the last ticket of earlier generations
   std::uint64_t ticket_ = 0;  // the host's last
 };

@@ -21,7 +21,7 @@ void Reads::read_from(const Env& env, Index index, ReadDone done) {
   if (common_.halted) return done(std::unexpected(Failure::stopping));
   if (in_barriers_ + ready_.size() >= common_.config.max_pending)
     return done(std::unexpected(Failure::overloaded));
-  ready_.emplace(index, Ready{std::move(done), env.now + common_.config.request_timeout});
+  ready_.emplace(index, Ready{std::move(done), env.now + common_.config.request_timeout, false});
   serve();
   if (!ready_.empty()) common_.arm_tick(env);
 }
@@ -114,11 +114,14 @@ void Reads::expire(Env& env) {
 // A read that was confirmed for the end of the generation, or for what is void, says nothing of what the next
 // one has done since. One confirmed for less was so before the next one began.
 void Reads::ask_anew(const Env& env) {
-  const Index end = common_.state.applied().index;
+  const Index applied = common_.state.applied().index;  // a received state may be later than the end
+  const Index end = common_.state.generation().end_of(common_.lineage.now().number);
   Group anew{rl::ReadMode::quorum, {}, env.now + common_.config.request_timeout, true};
   for (auto& [index, read] : std::exchange(ready_, {})) {
-    if (index < end) {
-      read.done(end);
+    if (read.confirmed ? index < end : index <= applied) {
+      read.done(applied);
+    } else if (!read.confirmed) {
+      ready_.emplace(index, std::move(read));
     } else {
       anew.deadline = std::min(anew.deadline, read.deadline);
       anew.waiters.push_back(std::move(read.done));

@@ -43,6 +43,7 @@ class Reads {
   struct Ready {
     ReadDone done;
     Instant deadline;
+    bool confirmed = true;  // by the protocol; else the client named the index
   };
   void issue_barrier(Env& env, Group group);
 

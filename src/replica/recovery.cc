@@ -57,6 +57,11 @@ std::expected<std::vector<Write>, std::string> Replica::rejoin(storage::EngineHo
   const auto live = recover_state(home, {});
   if (!live) return std::unexpected(live.error().what);
   AppliedPoint applied = State::read_applied(**live);
+  // Each generation counts its own epochs. One of an earlier generation would make this log look recent.
+  if (const auto record = records.find(generation_key); record != records.end()) {
+    const auto logged = codec::decode<GenerationRecord>(record->second);
+    if (logged && State::read_generation(**live).number < logged->generation.number) applied.epoch = {};
+  }
   std::optional<SnapshotMeta> state;
   if (!applied.index.none())
     state = SnapshotMeta{applied.index, applied.epoch, std::move(applied.membership), {}};

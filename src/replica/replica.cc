@@ -195,6 +195,7 @@ void Replica::on(Env& env, rl::Committed&& event) {
   common_.committed = std::max(before, event.entries.back().index);
   commands_.committed();
   for (const Entry& entry : event.entries) {
+    common_.lineage.committed(entry);
     if (entry.index > before) flushes_.committed(entry);
   }
   if (auto taken = common_.state.take(std::move(event.entries)); !taken) return common_.halt(taken.error());
@@ -244,6 +245,7 @@ void Replica::on(Env& env, const rl::LeaderChanged& event) {
   common_.leader = event.leader;
   common_.epoch = event.epoch;
   if (!changed) return;
+  common_.may_end_at = {};
   common_.host.leader_changed(event.leader, event.epoch);
   if (byzantine()) return;  // its leader orders, and is trusted with nothing else
   if (common_.leads()) {

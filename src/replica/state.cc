@@ -20,7 +20,6 @@ constexpr std::size_t most_departed = 1024;  // the oldest are forgotten
 constexpr std::string_view session_prefix = "session/";
 // What a member may have missed of a generation's end while all was well; one that missed more gets a state.
 constexpr std::size_t most_recent = 4096;
-constexpr std::size_t most_recent_bytes = 4U << 20U;
 
 // Twenty digits, so that keys stand in the order of the ids.
 std::string session_key(NodeId node) {
@@ -156,7 +155,7 @@ void State::drop_front() {
   if (!recent_.empty() && recent_.back().index.next() != entry.index) recent_.clear(), recent_bytes_ = 0;
   recent_bytes_ += entry.payload.size();
   recent_.push_back(std::move(entry));
-  while (recent_.size() > most_recent || recent_bytes_ > most_recent_bytes) {
+  while (recent_.size() > most_recent || recent_bytes_ > most_recent_bytes_) {
     recent_bytes_ -= recent_.front().payload.size();
     recent_.pop_front();
   }
@@ -202,7 +201,9 @@ void State::settle() {
 void State::apply_membership(Membership next) {
   const Membership before = std::exchange(reached_.membership, std::move(next));
   members_changed_ = true;
-  const std::size_t known = departed_.nodes.size();
+  const auto known = departed_.nodes;
+  // A node that lost its state begins with later members than its first entries name.
+  std::erase_if(departed_.nodes, [this](NodeId id) { return reached_.membership.find(id) != nullptr; });
   const auto leave = [this](const std::vector<Member>& members) {
     for (const Member& member : members) {
       if (reached_.membership.find(member.id) == nullptr && !removed(member.id))
@@ -211,7 +212,11 @@ void State::apply_membership(Membership next) {
   };
   leave(before.members);
   leave(before.departing);
-  if (departed_.nodes.size() == known) return;
+  if (departed_.nodes != known) save_departed();
+}
+
+void State::save_departed() {
+  if (departed_.nodes.empty()) return txn_->erase(storage::Table::system, departed_key);
   if (departed_.nodes.size() > most_departed) {
     const auto extra = static_cast<std::ptrdiff_t>(departed_.nodes.size() - most_departed);
     departed_.nodes.erase(departed_.nodes.begin(), departed_.nodes.begin() + extra);
@@ -305,6 +310,10 @@ Bytes State::succeed(const Command& command, NodeId successor) {
   }
   if (counts) {
     if (!asked->members.empty()) apply_membership({asked->members, {}, {}});
+    if (asked->departed && !is_signed(waiting_.front())) {
+      departed_.nodes = *asked->departed;
+      save_departed();
+    }
     generation_ = next_generation(std::move(generation_), *asked, waiting_.front().index);
     successor_ = successor;
     generation_ended_ = true;

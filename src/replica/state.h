@@ -92,6 +92,7 @@ class State {
 
   // The membership in force at the applied index, told from outside: the initial one stands in no entry.
   void assume(const Membership& membership);
+  void keep_recent(std::size_t bytes) { most_recent_bytes_ = bytes; }
 
   [[nodiscard]] const AppliedPoint& applied() const { return applied_; }
   // Whether the log, as far as it is applied, removed this member.
@@ -125,6 +126,7 @@ class State {
   bool apply_commands(models::Pace& pace, NodeId self, std::uint64_t incarnation);
   CommandBatch open_signed(const Entry& entry);
   void announce(const CommandBatch& batch);
+  void save_departed();
   void save_council();
   std::optional<Bytes> execute(const Command& command, models::Pace& pace);
   Bytes succeed(const Command& command, NodeId successor);
@@ -153,6 +155,7 @@ class State {
   bool generation_ended_ = false;  // by the entry at hand
   std::deque<Entry> recent_;       // applied, for members that missed the end of a generation
   std::size_t recent_bytes_ = 0;
+  std::size_t most_recent_bytes_ = 0;
   Index sample_at_;
   std::optional<std::pair<Index, Bytes>> sample_;
 };

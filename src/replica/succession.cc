@@ -14,6 +14,9 @@ void Replica::change_protocol(Env& env, const std::string& protocol, GenerationD
   succession.known = common_.state.applied().membership;
   if (succession.known.members.empty()) return done(std::unexpected(Failure::change_pending));
   if (next->make_byzantine) {
+    if (common_.changing || applied() < common_.membership_index)
+      return done(std::unexpected(Failure::change_pending));
+    succession.departed = common_.state.departed();
     succession.members = common_.membership.members;  // with the same contexts at all (bft/contexts.h)
     if (!common_.state.may_succeed(succession.members)) return done(std::unexpected(Failure::invalid));
   }
@@ -66,6 +69,7 @@ void Replica::forget_protocol(Env& env) {
   runner_.forget();
   commands_.protocol_ended();
   common_.rejoining = false;
+  common_.may_end_at = {};
   common_.leader = {};
   common_.host.cancel_timer(model_timer);
   common_.host.leader_changed(common_.leader, common_.epoch);
