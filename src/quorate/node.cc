@@ -81,6 +81,13 @@ std::unexpected<Error> no_member(std::uint64_t id) {
   return invalid("node " + std::to_string(id) + " is not a member");
 }
 
+replica::ReadDone answering(runtime::Keyspace& keyspace, std::string query, Reply<std::string> reply) {
+  return
+      [&keyspace, query = std::move(query), reply = std::move(reply)](replica::Outcome<Index> fresh) mutable {
+        fresh ? reply.set(ask_model(keyspace, std::move(query))) : reply.fail(fresh.error());
+      };
+}
+
 }  // namespace
 
 // The runtime's node and the thread that turns it.
@@ -214,12 +221,17 @@ std::future<Result<std::string>> Node::read_async(std::string query, Consistency
   auto work = [query = std::move(query), consistency](runtime::Keyspace& keyspace,
                                                       Reply<std::string> reply) mutable {
     if (consistency == Consistency::local) return reply.set(ask_model(keyspace, std::move(query)));
-    auto done = [&keyspace, query = std::move(query),
-                 reply = std::move(reply)](replica::Outcome<Index> fresh) mutable {
-      fresh ? reply.set(ask_model(keyspace, std::move(query))) : reply.fail(fresh.error());
-    };
     using replicated_log::ReadMode;
-    keyspace.read(consistency == Consistency::lease ? ReadMode::lease : ReadMode::quorum, std::move(done));
+    keyspace.read(consistency == Consistency::lease ? ReadMode::lease : ReadMode::quorum,
+                  answering(keyspace, std::move(query), std::move(reply)));
+  };
+  return running_->submit<std::string>(std::move(work));
+}
+
+std::future<Result<std::string>> Node::read_from_async(std::uint64_t index, std::string query) {
+  auto work = [index, query = std::move(query)](runtime::Keyspace& keyspace,
+                                                Reply<std::string> reply) mutable {
+    keyspace.read_from(Index(index), answering(keyspace, std::move(query), std::move(reply)));
   };
   return running_->submit<std::string>(std::move(work));
 }

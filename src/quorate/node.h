@@ -118,6 +118,14 @@ class Node {
   std::future<Result<std::string>> read_async(std::string query,
                                               Consistency consistency = Consistency::linearizable);
 
+  // Reads at this node, once it has executed the log up to `index`. Needs no majority. Pass
+  // NodeStatus::applied of the node that a client used last: the client then sees its own writes, and never
+  // an older state.
+  [[nodiscard]] Result<std::string> read_from(std::uint64_t index, std::string query) {
+    return read_from_async(index, std::move(query)).get();
+  }
+  std::future<Result<std::string>> read_from_async(std::uint64_t index, std::string query);
+
   // Asks no other node. If this node has stopped by itself, as after a disk failure, the error says why.
   [[nodiscard]] Result<NodeStatus> status() { return status_async().get(); }
   std::future<Result<NodeStatus>> status_async();

@@ -105,6 +105,14 @@ TEST_F(PublicNode, EveryMemberTakesCommandsInTheOrderOfTheCalls) {
   EXPECT_EQ(text(open(options(3, 3)).value().read("")).size(), all.size() + Node::max_command_bytes);
 }
 
+TEST_F(PublicNode, AReadFromAnIndexWaitsUntilTheNodeHasCaughtUp) {
+  Node first = open(options(1, 3)).value();
+  const Node second = open(options(2, 3)).value();
+  EXPECT_EQ(text(first.propose("a")), "a");
+  const std::uint64_t seen = first.status().value().applied;
+  EXPECT_EQ(text(open(options(3, 3)).value().read_from(seen, "")), "a");
+}
+
 TEST_F(PublicNode, EveryProtocolCarriesIt) {
   for (const char* protocol : {"multi_paxos", "zab", "paxos", "pbft", "hotstuff"}) {
     std::vector<Node> nodes;

@@ -176,6 +176,7 @@ void Clients::write(std::uint32_t client, Node& node, std::size_t at) {
     if (stage_->companion != nullptr) stage_->companion->answered(command, *outcome);
     stage_->model.result(*outcome, history_[at]);
     stage_->checks.acknowledged(id_of(at));
+    seen_ = std::max(seen_, asked.node->replica().applied());
     end(client, at, End::answered);
   };
   node.replica().propose(env, command, std::move(done));
@@ -194,8 +195,11 @@ void Clients::read(std::uint32_t client, Node& node, std::size_t at) {
     stage_->model.answer(node.replica().model().query(stage_->model.query(history_[at])), history_[at]);
     if (node.unreadable()) return end(client, at, End::unknown);
     history_[at].index = outcome->value;
+    seen_ = std::max(seen_, *outcome);
     end(client, at, End::answered);
   };
+  // From that index on a read is linearizable too, so the same judges apply.
+  if (stage_->tuning.index_reads && at % 2 == 0) return node.replica().read_from(env, seen_, std::move(done));
   node.replica().read(env, mode, std::move(done));
 }
 

@@ -87,6 +87,7 @@ class Clients {
   check::History history_;
   std::vector<bool> void_;  // of history_: reported as not done
   std::uint64_t position_ = 0;
+  Index seen_;  // the highest that a node had applied when it answered
   std::uint32_t open_ = 0;
   bool stopped_ = false;
   Rng lull_rng_;

@@ -31,6 +31,7 @@ struct Tuning {
   Duration flush_time = 1ms;   // mean
   Duration pump_delay{};       // clients' commands are gathered this long
   double lease_reads = 0;      // share of reads
+  bool index_reads = false;    // every other read names the newest index that a client has seen
   bool transactions = false;   // clients of the etcd model ask for all kinds, and read the past
   std::int64_t drift_ppm = 0;  // clocks run at most this much fast or slow
 };

@@ -74,6 +74,7 @@ void World::tune() {
     settings.keep_bytes = small.between(0, 4'000);
     replica.max_pending_bytes = small.between(2'000, 20'000);
     replica.flush_after_bytes = small.between(500, 10'000);
+    replica.recent_bytes = small.between(4, 2'000);
   }
   tuning.segment_bytes = rng.between(4, 64) << 10U;
   tuning.sync_time = rng.chance(0.8) ? rng.between(Duration(20us), Duration(1ms))
@@ -91,6 +92,7 @@ void World::tune() {
   tuning.lease_reads = rng.chance(0.4) ? 0 : rng.chance(0.5) ? 1 : rng.unit();
   if (options_.lease_reads) tuning.lease_reads = 1;
   tuning.transactions = Rng(seed_ ^ 0x54'584e'3337).chance(0.5);  // drawn apart, as the bounds above
+  tuning.index_reads = seed_ % 15 == 7;
   if (options_.crash) {  // so that a short script cuts, recycles and installs
     settings.keep_entries = rng.between(0, 10);
     replica.flush_after_entries = rng.between(3, 20);
