@@ -78,7 +78,7 @@ TEST_F(Acceptors, AcceptAValueAgainUnderALaterBallot) {
 
 TEST_F(Acceptors, MayStillNoteBallotsOfWhatWasCutAway) {
   EXPECT_EQ(writes(accepted(1, 1, "a")), "");
-  judge_.started(node, {.records = {}, .snapshot = SnapshotMeta{.index = Index(1)}, .log = {}}, three);
+  judge_.started(node, {.records = {}, .snapshot = SnapshotMeta{Index(1), {}, {}, {}}, .log = {}}, three);
   EXPECT_EQ(writes(witness::AcceptedAgain{Index(1), {1, {}}}), "");
   EXPECT_EQ(writes(witness::AcceptedAgain{Index(1), {1, {}}}), "");
 }

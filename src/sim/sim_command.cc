@@ -364,7 +364,7 @@ int sim_main(std::vector<std::string> arguments, const Dress& dress) {
   a.options.protocol = **protocol;
   if (a.changes) a.options.changes.assign(registry::all().begin(), registry::all().end());
   if (!make_workload_model(a.options.model))
-    return usage("no model is called " + a.options.model + "; there are: register, etcd");
+    return usage("no model is called " + a.options.model + "; there are: register, etcd, znode");
   const auto parsed = FaultSet::parse(a.faults);
   if (!parsed) return usage(parsed.error());
   a.options.faults = *parsed;

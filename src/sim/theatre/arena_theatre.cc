@@ -51,12 +51,12 @@ class ArenaTheatre final : public Theatre {
       const std::string text = trial.finish();
       if (!text.contains('"' + type + '"')) continue;
       Story story = story_of(text, SIZE_MAX, from_);
-      auto& rows = story.happenings;
+      auto& told = story.happenings;
       const auto found =
-          std::ranges::find_if(rows, [&](const Happening& row) { return row.text.starts_with(type); });
-      if (found == rows.end()) continue;
-      rows.erase(found + 1, rows.end());
-      rows.erase(rows.begin(), rows.end() - static_cast<std::ptrdiff_t>(std::min(rows_, rows.size())));
+          std::ranges::find_if(told, [&](const Happening& row) { return row.text.starts_with(type); });
+      if (found == told.end()) continue;
+      told.erase(found + 1, told.end());
+      told.erase(told.begin(), told.end() - static_cast<std::ptrdiff_t>(std::min(rows_, told.size())));
       simulate(setup_.seed);
       return draw(std::move(story));
     }

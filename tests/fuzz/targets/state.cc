@@ -49,7 +49,11 @@ Rows rows_after(std::uint64_t kind, int rounds) {
 }
 
 RocksConfig small() {
-  return {.cache_bytes = 1U << 20U, .write_buffer_bytes = 1U << 20U, .spare_bytes = 0, .room_left = {}};
+  return {.cache_bytes = 1U << 20U,
+          .write_buffer_bytes = 1U << 20U,
+          .spare_bytes = 0,
+          .room_left = {},
+          .unreadable = {}};
 }
 
 Rows rows_of(const Reader& reader) {
