@@ -137,6 +137,12 @@ Implementation::Answered Implementation::execute(const Configure& configure, sto
   return {};
 }
 
+// The first leader fills an empty list. It would make the servers of an old list members again.
+void Implementation::forget_nodes(storage::Transaction& txn) {
+  const auto node = read_node(txn, config_path);
+  if (node && node->size() != 0) execute(Configure{.servers = "", .time = node->mtime}, txn);
+}
+
 void Implementation::end_session(std::int64_t session, std::int64_t time, storage::Transaction& txn) {
   std::vector<std::string> paths = ephemerals(session);
   Tree tree = begin(txn, time);

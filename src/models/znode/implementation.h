@@ -27,6 +27,7 @@ class Implementation final : public ZnodeModel {
   }
   Bytes apply(const Bytes& command, storage::Transaction& txn) override;
   void settle(storage::Transaction& txn) override;
+  void forget_nodes(storage::Transaction& txn) override;
   void committed(Index) override;
   std::optional<Bytes> periodic(const ClockReading& now) override;
   Bytes query(const Bytes& request) override;
