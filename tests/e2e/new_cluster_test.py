@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """--force-new-cluster: one member goes on after the others are lost."""
+import contextlib
 import subprocess
 import sys
 
 from cluster import QUORATE, STEADY, Gateway, free_port, run, serving, stop, wait_for
-from members import Member, Site, Writer, execute, started
+from members import Member, Site, Writer, execute, leader_of, started
 
 FORCE = '--force-new-cluster'
 
@@ -41,6 +42,22 @@ def a_survivor_goes_on_and_grows_again() -> None:
         wait_for('both members', lambda: names(survivor) == ['fresh0', 'n0'])
 
 
+def what_the_survivor_accepted_is_kept() -> None:
+    """Of two members, both have accepted each acknowledged write. The follower may not know that it was chosen."""
+    for protocol in ('paxos', 'paxos', 'paxos', 'multi_paxos'):
+        with Site() as site:
+            members = started(site.members('n', 2, flags=['--protocol', protocol, *STEADY]))
+            leader = leader_of(members)
+            [survivor] = (member for member in members if member is not leader)
+            with contextlib.ExitStack() as writing:
+                writers = [writing.enter_context(Writer([leader], f'{number}/')) for number in range(8)]
+                writers[0].await_more()
+                survivor.kill()
+                leader.kill()
+            started([survivor], FORCE)
+            assert not any(writer.missing_at(survivor) for writer in writers), protocol
+
+
 def every_keyspace_of_a_configuration_is_kept() -> None:
     with Site() as site:
         clients = {protocol: f'127.0.0.1:{free_port()}' for protocol in ('raft', 'paxos', 'multi_paxos', 'zab')}
@@ -73,4 +90,4 @@ def an_exchange_that_was_cut_off_is_finished() -> None:
 
 if __name__ == '__main__':
     sys.exit(run([a_survivor_goes_on_and_grows_again, every_keyspace_of_a_configuration_is_kept,
-                  an_exchange_that_was_cut_off_is_finished]))
+                  what_the_survivor_accepted_is_kept, an_exchange_that_was_cut_off_is_finished]))

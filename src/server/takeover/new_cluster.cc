@@ -14,6 +14,7 @@
 #include "runtime/restore.h"
 #include "server/memory_budget.h"
 #include "server/models.h"
+#include "server/takeover/accepted.h"
 #include "storage/posix_disk.h"
 #include "storage/wal.h"
 
@@ -88,12 +89,22 @@ std::uint64_t copy_rows(const storage::Reader& from, storage::Engine& to) {
 // The end of the log may not be committed, but the lost members may have acknowledged it. So all of it
 // counts. The old state is not flushed, and stays as it was.
 runtime::Restored replay_into(storage::Engine& engine, const std::string& path, const Recovered& recovered,
-                              std::uint64_t generation, std::unique_ptr<models::Model> model) {
+                              const replica::Generation& generation, std::unique_ptr<models::Model> model) {
   storage::RocksHome home(path);
   replica::State state(home, or_throw(replica::Replica::recover_state(home, recovered)), std::move(model));
   or_throw(state.take(recovered.log));
+  if (const Witness* witness = or_throw(registry::find(generation.protocol))->witness) {
+    const Index logged = recovered.log.empty() ? Index() : recovered.log.back().index;
+    auto accepted = accepted_after(std::max(logged, state.applied().index), recovered.records, *witness);
+    if (accepted.missing != 0) {
+      spdlog::warn(
+          "--force-new-cluster: {}: this member missed {} entries; later writes are applied without them",
+          path, accepted.missing);
+    }
+    or_throw(state.take(std::move(accepted.entries)));
+  }
   // Entries behind a change of protocol are void, unless the log already belongs to the new protocol.
-  while (!state.idle() && state.generation().number <= generation) {
+  while (!state.idle() && state.generation().number <= generation.number) {
     models::Pace unlimited;
     (void)state.apply(unlimited, NodeId(), 0);
   }
@@ -127,10 +138,8 @@ runtime::RestoreConfig plan_keyspace(const Config& config, const Keyspace& keysp
     if (or_throw(registry::find(name))->faults != FaultModel::crash)
       throw std::runtime_error("one member can not go on under " + name + "; restore a snapshot instead");
   }
-  how.fill = [&log, path = config.data + "/state/" + keyspace.name, number = generation.number,
-              model = how.model](storage::Engine& engine) {
-    return replay_into(engine, path, log, number, model());
-  };
+  how.fill = [&log, path = config.data + "/state/" + keyspace.name, generation, model = how.model](
+                 storage::Engine& engine) { return replay_into(engine, path, log, generation, model()); };
   return how;
 }
 
@@ -163,14 +172,25 @@ void build_new_data(const Config& config, const runtime::Identity& old) {
   rename_durably(data / being_built, data / built);
 }
 
-void warn_of_new_cluster(const fs::path& data) {
+std::vector<const char*> next_steps(const Config& config) {
+  if (std::ranges::any_of(config.keyspaces, [](const Keyspace& each) { return each.model != "zookeeper"; })) {
+    return {"revisions may be used again: restart clients that watch or cache",
+            "remove the flag, then add members with empty data directories"};
+  }
+  return {"zxids may be used again: restart all clients",
+          "never start emptied servers with the old zoo.cfg: a majority of them can form an empty ensemble",
+          "remove the flag, and set reconfigEnabled=true and standaloneEnabled=false at all servers",
+          "add one emptied server at a time by `reconfig`; its zoo.cfg lists only the members and itself"};
+}
+
+void warn_of_new_cluster(const Config& config) {
+  const fs::path data = config.data;
   for (const char* line :
        {"this node is now the only member of a new cluster",
         "writes that only the other members had are lost, and writes that were never acknowledged may appear",
-        "never start the other members from their data: a majority of them would be a second cluster",
-        "revisions may be used again: restart clients that watch or cache",
-        "remove the flag, then add members with empty data directories"})
+        "never start the other members from their data: a majority of them would be a second cluster"})
     spdlog::warn("--force-new-cluster: {}", line);
+  for (const char* line : next_steps(config)) spdlog::warn("--force-new-cluster: {}", line);
   spdlog::warn("--force-new-cluster: the old data is kept in {}", (data / moving_out).string());
 }
 
@@ -193,7 +213,7 @@ void force_or_resume(const Config& config, bool forced) {
     build_new_data(config, *old);
   }
   exchange_data(data, config.log_directory);
-  warn_of_new_cluster(data);
+  warn_of_new_cluster(config);
 }
 
 }  // namespace
