@@ -81,6 +81,8 @@ class Command {
   // With no more patience than `limit`, to connect and for each call.
   [[nodiscard]] std::unique_ptr<client::Client> connect(std::vector<client::Endpoint> endpoints,
                                                         std::chrono::nanoseconds limit) const;
+  // The options of connect() with a TLS context of their own. Threads must not share one.
+  [[nodiscard]] client::Options options_for_thread() const;
   [[nodiscard]] std::vector<client::Endpoint> endpoints() const;
   // "127.0.0.1:2379", as a server lists itself: over TLS where the user's flags say so. Throws Failure.
   [[nodiscard]] std::vector<client::Endpoint> endpoints(const std::string& list) const;

@@ -131,6 +131,13 @@ client::Metadata Command::credentials(const std::vector<Endpoint>& endpoints) co
   return *credentials_;
 }
 
+client::Options Command::options_for_thread() const {
+  auto shared = std::exchange(tls_, nullptr);
+  auto own = connect()->options();
+  tls_ = std::move(shared);
+  return own;
+}
+
 std::unique_ptr<client::Client> Command::connect() const { return connect(endpoints()); }
 
 std::unique_ptr<client::Client> Command::connect(std::vector<Endpoint> endpoints) const {

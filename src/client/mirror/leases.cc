@@ -53,8 +53,8 @@ void keep_alive(const std::stop_token& stop, Options options) {
 
 }  // namespace
 
-Leases::Leases(Side& source, Side& target)
-    : source_(source), target_(target), keeper_(keep_alive, target.client().options()) {}
+Leases::Leases(Side& source, Side& target, const Options& keeper)
+    : source_(source), target_(target), keeper_(keep_alive, keeper) {}
 
 void Leases::need(std::int64_t id) {
   if (id == 0 || !granted_.insert(id).second) return;

@@ -13,7 +13,7 @@ namespace quorate::client::mirror {
 
 class Leases {
  public:
-  Leases(Side& source, Side& target);
+  Leases(Side& source, Side& target, const Options& keeper);
 
   // Grants the lease at the target, if it is not there yet.
   void need(std::int64_t id);

@@ -37,7 +37,7 @@ void require_two_clusters(Side& source, Side& target) {
 class Mirror {
  public:
   Mirror(Side& source, Side& target, const Plan& plan)
-      : source_(source), target_(target), plan_(plan), leases_(source, target) {}
+      : source_(source), target_(target), plan_(plan), leases_(source, target, plan.lease_keeper) {}
 
   void run() {
     begin();

@@ -14,6 +14,7 @@ namespace quorate::client::mirror {
 struct Plan {
   bool overwrite = false;     // a target with other keys is emptied
   bool ignore_users = false;  // users and roles may differ
+  Options lease_keeper;       // reach the target from another thread, so they need their own TLS context
   std::function<bool()> cut_over_wanted;
   // `event` is one word for programs; `revision` is the source's.
   std::function<void(const char* event, std::int64_t revision, const std::string& text)> tell;
