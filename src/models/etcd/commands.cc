@@ -235,6 +235,10 @@ Stepwise<Error> Implementation::tick(std::string_view request, storage::Transact
 Error Implementation::publish(std::string_view request, storage::Transaction& txn) {
   const auto parsed = codec::decode<Publish>(Bytes::copy(request));
   if (!parsed) return Error::malformed;
+  // Where members may lie, each speaks only for itself. A downgrade is impossible there, but may be
+  // cancelled.
+  const bool cancels_downgrade = parsed->node.none() && parsed->info == NodeInfo();
+  if (agreed_time_ && parsed->node != origin_ && !cancels_downgrade) return Error::permission_denied;
   nodes_.publish(*parsed, state_, txn);
   return Error::none;
 }

@@ -38,6 +38,7 @@ class Implementation final : public EtcdModel {
   std::optional<Bytes> begin_at(const Place& place, const Bytes& command, storage::Transaction& txn,
                                 Pace& pace) override {
     agreed_time_ = place.agreed_time;
+    origin_ = place.origin;
     return begin(command, txn, pace);
   }
   Bytes apply(const Bytes& command, storage::Transaction& txn) override;
@@ -148,6 +149,7 @@ class Implementation final : public EtcdModel {
   const std::size_t most_answer_bytes_;
   storage::Engine* engine_ = nullptr;
   std::optional<Duration> agreed_time_;  // of the command at hand
+  NodeId origin_;                        // likewise
 
   State state_;    // after what was applied last
   State visible_;  // what readers see: after the last committed(), or what publish_before() tells

@@ -211,6 +211,22 @@ TEST_F(LeaseTest, SurviveARestartWithWhatIsLeft) {
   EXPECT_EQ(store.show("a"), "");
 }
 
+TEST_F(LeaseTest, AMemberThatMayLiePublishesOnlyItself) {
+  const auto taken = [this](std::uint64_t node, const std::string& name) {
+    const Publish told{.node = NodeId(node), .info = {.name = name, .peer_urls = {}, .client_urls = {}}};
+    storage::Transaction txn(store.engine());
+    Pace pace;
+    store.model().begin_at(
+        {.index = Index(1), .epoch = Epoch(1), .origin = NodeId(2), .agreed_time = Duration()},
+        command(Op::publish, codec::encode(told).view()), txn, pace);
+    return store.model().published().contains(told.node);
+  };
+  EXPECT_TRUE(taken(2, "itself"));
+  EXPECT_FALSE(taken(3, "another"));
+  EXPECT_FALSE(taken(0, "3.4.0")) << "a downgrade would block users and changes of protocol";
+  EXPECT_TRUE(taken(0, ""));
+}
+
 TEST_F(LeaseTest, PublishedNodesAreKept) {
   const Publish publish{NodeId(3), {.name = "three", .peer_urls = {"http://p"}, .client_urls = {"http://c"}}};
   EXPECT_EQ(store.apply(command(Op::publish, codec::encode(publish).view())).error, Error::none);
