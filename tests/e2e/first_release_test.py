@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A data directory that the first release left, with the process killed: it is taken up whole, each keyspace with the
-protocol that its records show."""
+protocol that its records show. A snapshot that it saved is restored."""
+import json
 import os
 import shutil
 import subprocess
@@ -8,7 +9,8 @@ import sys
 import tarfile
 import tempfile
 
-from cluster import QUORATE, ROOT, Gateway, free_port, run, serving, stop
+import members
+from cluster import QUORATE, ROOT, Gateway, b64, free_port, run, serving, stop
 
 TEMPORARY = tempfile.mkdtemp(prefix='quorate-e2e-')
 FIXTURE = os.path.join(ROOT, 'tests', 'fixtures', 'first-release.tar.xz')
@@ -54,8 +56,23 @@ def another_protocol_is_refused():
         assert f'its data is of the protocol "{of}", the configuration says "{protocol}"' in text, text
 
 
+def its_snapshot_is_restored() -> None:
+    """The file's history: put k old, put k new, put gone, delete gone, put leased with the lease 7 of an hour."""
+    file = os.path.join(ROOT, 'tests', 'fixtures', 'first-release.snapshot')
+    status = json.loads(members.execute(QUORATE, 'snapshot', 'status', file, '--json'))
+    assert (status['revision'], status['totalKey']) == (6, 2), status
+    with members.Site() as site:
+        [member] = site.members('restored')
+        members.execute(QUORATE, 'snapshot', 'restore', file, *member.identity())
+        members.started([member])
+        assert [record['key'] for record in member.records()] == [b64('k'), b64('leased')]
+        assert [record['value'] for record in member.records(2)] == [b64('old')]
+        member.call('lease/revoke', ID=7)
+        assert [record['value'] for record in member.records(7)] == [b64('new')]
+
+
 if __name__ == '__main__':
     try:
-        sys.exit(run([its_data_is_taken_up, another_protocol_is_refused]))
+        sys.exit(run([its_data_is_taken_up, another_protocol_is_refused, its_snapshot_is_restored]))
     finally:
         shutil.rmtree(TEMPORARY, ignore_errors=True)
