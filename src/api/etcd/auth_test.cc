@@ -364,7 +364,9 @@ TEST_F(AuthApi, NoRouteServesWhomItMustNot) {
               "\r\ncontent-length: " + std::to_string(json.size()) + "\r\n\r\n" + json);
     const bool refused = at->second.may == Asked::root_alone;
     EXPECT_TRUE(raw.until_received(refused ? "permission denied" : "\r\n\r\n{")) << path << raw.received();
-    if (!refused) EXPECT_THAT(raw.received(), HasSubstr(" 200 ")) << path;
+    if (!refused) {
+      EXPECT_THAT(raw.received(), HasSubstr(" 200 ")) << path;
+    }
   }
 }
 

@@ -75,7 +75,9 @@ TEST_F(JwtTest, WhatOneSignsTheOtherTakes) {
       forged[forged.find('.') + 3] ^= 1;
       EXPECT_FALSE((*checks)->verify(forged));
     }
-    if (!shared) EXPECT_FALSE((*checks)->sign({"ann", 1, 1})) << "without the private key";
+    if (!shared) {
+      EXPECT_FALSE((*checks)->sign({"ann", 1, 1})) << "without the private key";
+    }
   }
 }
 

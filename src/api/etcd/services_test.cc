@@ -295,9 +295,9 @@ TEST_F(Maintenance, NoSnapshotIsGivenOfAStateThatLacksRows) {
   for (const char* key : {"a", "b", "c"}) put(key, "v");
   server.node.engine().erase(models::etcd::table::current, "b");
   const auto id = client.call("/etcdserverpb.Maintenance/Snapshot", "");
-  const auto& answer = client.finished(id);
-  EXPECT_EQ(answer.grpc_status(), "15");
-  EXPECT_THAT(answer.grpc_message(), ::testing::HasSubstr("it holds 2 of 3 keys"));
+  const auto& refusal = client.finished(id);
+  EXPECT_EQ(refusal.grpc_status(), "15");
+  EXPECT_THAT(refusal.grpc_message(), ::testing::HasSubstr("it holds 2 of 3 keys"));
 }
 
 class Health : public ApiTest {
