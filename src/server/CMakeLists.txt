@@ -6,7 +6,7 @@ quorate_library(server SOURCES etcd_keyspace.cc identify.cc listeners.cc logging
                         quorate_http quorate_etcd_proto)
 quorate_seldom_runs(quorate_server_config)
 quorate_seldom_runs(quorate_server)
-quorate_test(server SOURCES compaction_test.cc config_test.cc descriptors_test.cc etcd_flags_test.cc etcd_yaml_test.cc
+quorate_test(server SOURCES config_test.cc descriptors_test.cc etcd_flags_test.cc etcd_yaml_test.cc
                     foreign_data_test.cc memory_budget_test.cc notify_test.cc reachable_test.cc start_code_test.cc
                     zoo_cfg_test.cc zoo_members_test.cc
              DEPENDS quorate_server_config)

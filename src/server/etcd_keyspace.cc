@@ -5,16 +5,11 @@
 #include <spdlog/spdlog.h>
 
 #include "api/http/transport.h"
-#include "api/proto/rpc.pb.h"
-#include "core/codec.h"
 #include "registry/registry.h"
-#include "runtime/clock.h"
 #include "server/metrics.h"
 
 namespace quorate::server {
 namespace {
-
-namespace etcd = models::etcd;
 
 api::etcd::Settings api_settings(const Keyspace& config, std::uint64_t answer_bytes) {
   using std::chrono::milliseconds;
@@ -62,20 +57,22 @@ EtcdKeyspace::EtcdKeyspace(const Served& served)
       node_config_(served.node_config),
       config_(served.config),
       descriptors_(served.descriptors),
-      plan_(config_.compaction_period, config_.compaction_revisions),
-      publish_timer_(node_.context()),
-      compact_timer_(node_.context()),
-      guard_timer_(node_.context()),
-      audit_timer_(node_.context()),
-      audits_(node_.context()),
+      upkeep_(node_.context(), *this,
+              {.keyspace = config_.name,
+               .self = {.name = node_config_.name,
+                        .peer_urls = node_config_.peer_urls,
+                        .client_urls = config_.client_urls},
+               .compaction = {config_.compaction_period, config_.compaction_revisions},
+               .audit_period = config_.audit_period,
+               .check_space =
+                   [this] {
+                     if (node_.low_on_space()) api_->raise_no_space();
+                   }}),
       api_(std::make_unique<api::etcd::EtcdApi>(node_.context(), static_cast<api::etcd::Backend&>(*this),
                                                 api_settings(config_, served.answer_bytes))),
       listeners_(served) {}
 
-EtcdKeyspace::~EtcdKeyspace() {
-  *alive_ = false;
-  keyspace_.on_leader_changed(nullptr);
-}
+EtcdKeyspace::~EtcdKeyspace() { keyspace_.on_leader_changed(nullptr); }
 
 std::expected<void, std::string> EtcdKeyspace::listen() {
   if (config_.audit_at_start) {
@@ -108,27 +105,7 @@ std::expected<void, std::string> EtcdKeyspace::listen() {
 void EtcdKeyspace::start(std::function<void()> ready) {
   keyspace_.on_leader_changed([this] { api_->leader_changed(); });
   listeners_.await_leader(std::move(ready));
-  publish();
-  if (plan_.wanted()) compact();
-  guard();
-  if (config_.audit_period > Duration::zero()) audit();
-}
-
-void EtcdKeyspace::audit() {
-  audit_timer_.expires_after(config_.audit_period);
-  audit_timer_.async_wait([this, alive = alive_](boost::system::error_code error) {
-    if (error || !*alive) return;
-    keyspace_.when_settled([this, alive] {
-      if (*alive) audit_now();
-    });
-  });
-}
-
-void EtcdKeyspace::audit_now() {
-  (void)audits_.run(model().begin_audit(), [this](bool intact) {
-    if (!intact) damaged("rows are not as they were written");
-    audit();
-  });
+  upkeep_.start();
 }
 
 // Rows that are missing, or changed on their own, are in no digest. Whoever finds that tells all: then nobody
@@ -139,59 +116,8 @@ void EtcdKeyspace::damaged(const std::string& what) {
     keyspace_.propose(std::move(*alarm), [](const replica::Outcome<Bytes>&) {});
 }
 
-// A node that runs out of space says so also when none of its own clients writes: what the others take in
-// comes to its disk too.
-void EtcdKeyspace::guard() {
-  guard_timer_.expires_after(std::chrono::milliseconds(500));
-  guard_timer_.async_wait([this, alive = alive_](boost::system::error_code error) {
-    if (error || !*alive) return;
-    if (node_.low_on_space()) api_->raise_no_space();
-    guard();
-  });
-}
-
-// A member that has started tells its name and client URLs through the log, so that every member can list
-// them.
-void EtcdKeyspace::publish() {
-  NodeInfo info{
-      .name = node_config_.name, .peer_urls = node_config_.peer_urls, .client_urls = config_.client_urls};
-  const auto published = model().published();
-  if (const auto known = published.find(node_.id()); known != published.end() && known->second == info)
-    return;
-  std::string command(1, static_cast<char>(etcd::Op::publish));
-  codec::encode_to(command, etcd::Publish{node_.id(), std::move(info)});
-  keyspace_.propose(Bytes::adopt(std::move(command)),
-                    [this, alive = alive_](const replica::Outcome<Bytes>& outcome) {
-                      if (!*alive || outcome || outcome.error() == replica::Failure::stopping) return;
-                      publish_timer_.expires_after(std::chrono::milliseconds(500));
-                      publish_timer_.async_wait([this, alive](boost::system::error_code error) {
-                        if (!error && *alive) publish();
-                      });
-                    });
-}
-
-void EtcdKeyspace::compact() {
-  compact_timer_.expires_after(plan_.interval());
-  compact_timer_.async_wait([this, alive = alive_](boost::system::error_code error) {
-    if (error || !*alive) return;
-    if (auto upto = plan_.observe(runtime::now(), model().revision());
-        upto && keyspace_.leader() == node_.id()) {
-      etcdserverpb::CompactionRequest request;
-      request.set_revision(*upto);
-      spdlog::info("keyspace {}: compacting history up to revision {}", config_.name, *upto);
-      keyspace_.propose(
-          etcd::own(model().users(), etcd::command(etcd::Op::compact, request.SerializeAsString())),
-          [](const replica::Outcome<Bytes>&) {});
-    }
-    compact();
-  });
-}
-
 void EtcdKeyspace::shutdown(std::function<void()> done) {
-  publish_timer_.cancel();
-  compact_timer_.cancel();
-  guard_timer_.cancel();
-  audit_timer_.cancel();
+  upkeep_.stop();
   api_->stop();
   listeners_.shutdown(std::move(done));
 }

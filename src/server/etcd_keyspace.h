@@ -1,5 +1,4 @@
-// A keyspace with the etcd model, served to clients: the API over a node's keyspace, its listeners, and what
-// a member does by itself (publish its addresses, compact).
+// Connects etcd's API and its background work (api/etcd) to a node's keyspace and listeners.
 #pragma once
 
 #include <expected>
@@ -8,14 +7,11 @@
 #include <string>
 #include <vector>
 
-#include <boost/asio/steady_timer.hpp>
-
-#include "api/etcd/aside.h"
 #include "api/etcd/backend.h"
 #include "api/etcd/etcd_api.h"
+#include "api/etcd/upkeep.h"
 #include "models/etcd/signed_batch.h"
 #include "runtime/node.h"
-#include "server/compaction.h"
 #include "server/listeners.h"
 
 namespace quorate::server {
@@ -31,12 +27,6 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
   [[nodiscard]] runtime::Keyspace& keyspace() override { return keyspace_; }
 
  private:
-  void publish();
-  void compact();
-  void guard();
-  void audit();
-  void audit_now();
-
   void propose(Bytes command, replica::Done done) override {
     keyspace_.propose(std::move(command), std::move(done));
   }
@@ -91,15 +81,9 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
   const Config& node_config_;
   const Keyspace& config_;
   const std::uint64_t descriptors_;  // in use by the process, when clients are turned away
-  CompactionPlan plan_;
-  boost::asio::steady_timer publish_timer_;
-  boost::asio::steady_timer compact_timer_;
-  boost::asio::steady_timer guard_timer_;
-  boost::asio::steady_timer audit_timer_;
-  api::etcd::Aside audits_;
+  api::etcd::Upkeep upkeep_;
   std::unique_ptr<api::etcd::EtcdApi> api_;
   Listeners listeners_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
 }  // namespace quorate::server

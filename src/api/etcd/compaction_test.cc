@@ -1,8 +1,8 @@
-#include "server/compaction.h"
+#include "api/etcd/compaction.h"
 
 #include <gmock/gmock.h>
 
-namespace quorate::server {
+namespace quorate::api::etcd {
 namespace {
 
 using testing::Optional;
@@ -30,4 +30,4 @@ TEST(CompactionPlan, KeepsSoManyRevisions) {
 TEST(CompactionPlan, MayBeOff) { EXPECT_FALSE(CompactionPlan(0s, 0).wanted()); }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::api::etcd

@@ -10,7 +10,7 @@
 
 #include "core/time.h"
 
-namespace quorate::server {
+namespace quorate::api::etcd {
 
 class CompactionPlan {
  public:
@@ -45,4 +45,4 @@ class CompactionPlan {
   std::deque<std::pair<Instant, std::int64_t>> seen_;
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::api::etcd

@@ -1,0 +1,48 @@
+// A member's background work: it publishes its addresses, compacts history, audits its state, and checks its
+// disk for space.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include <boost/asio/steady_timer.hpp>
+
+#include "api/etcd/aside.h"
+#include "api/etcd/backend.h"
+#include "api/etcd/compaction.h"
+
+namespace quorate::api::etcd {
+
+class Upkeep {
+ public:
+  struct Tasks {
+    std::string keyspace;  // its name, for the log
+    NodeInfo self;
+    CompactionPlan compaction;
+    Duration audit_period;  // zero: no audits
+    std::function<void()> check_space;
+  };
+
+  Upkeep(boost::asio::io_context& io, Backend& backend, Tasks tasks);
+  void start();
+  void stop();
+
+ private:
+  void publish();
+  void compact();
+  void check_space();
+  void audit();
+  void after(boost::asio::steady_timer& timer, Duration wait, void (Upkeep::*task)());
+
+  Backend& backend_;
+  Tasks tasks_;
+  boost::asio::steady_timer publish_timer_;
+  boost::asio::steady_timer compact_timer_;
+  boost::asio::steady_timer space_timer_;
+  boost::asio::steady_timer audit_timer_;
+  Aside audits_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+};
+
+}  // namespace quorate::api::etcd
