@@ -10,6 +10,7 @@
 #include <fmt/ranges.h>
 
 #include "cli/command.h"
+#include "cli/new_file.h"
 #include "cli/verbs.h"
 #include "client/zookeeper.h"
 #include "models/znode/extensions.h"
@@ -38,6 +39,7 @@ struct ZnodeOptions {
   std::vector<std::string> members;
   std::string config_version = "-1";
   std::string protocol;
+  std::string file;
 };
 
 std::string what_failed(znode::Error error, const std::string& path) {
@@ -277,6 +279,22 @@ int znode_protocol(Command& command, const ZnodeOptions& options) {
   return kOk;
 }
 
+int znode_snapshot(Command& command, const ZnodeOptions& options) {
+  Znode server(command);
+  NewFile file(options.file);
+  znode::BackupRequest request;
+  for (znode::BackupResponse told; !told.last; request.offset += std::ssize(told.piece)) {
+    told = server.ask<znode::BackupResponse>(znode::backup_op, request, "/");
+    if (told.piece.empty())
+      throw Failure{.code = kError, .text = fmt::format("no snapshot: {}", told.refusal)};
+    file.write(told.piece);
+  }
+  file.publish();
+  server.json() ? print_json({{"path", options.file}, {"bytes", request.offset}})
+                : print(fmt::format("Snapshot saved at {}\n", options.file));
+  return kOk;
+}
+
 // Tries the servers for as long as the session may live. False if it was interrupted.
 bool resume_session(Znode& server, const bool& interrupted) {
   const auto deadline = client::Clock::now() + server.session().timeout();
@@ -397,6 +415,11 @@ void add_ensemble_verbs(Command& command, ZnodeOptions& options) {
       .sub("protocol", "Show the consensus protocol, or change it.",
            [&] { return znode_protocol(command, options); })
       .add_option("name", options.protocol, "the protocol from now on");
+  command
+      .sub("snapshot", "Save the whole tree for 'quorate snapshot restore'; needs the super user.",
+           [&] { return znode_snapshot(command, options); })
+      .add_option("file", options.file, "the file to write")
+      ->required();
 }
 
 }  // namespace

@@ -7,8 +7,11 @@
 #include "models/etcd/etcd_model.h"
 #include "models/etcd/exchange/store_reader.h"
 #include "models/etcd/tables.h"
+#include "models/znode/tables.h"
 #include "registry/registry.h"
 #include "replica/state_inspection.h"
+#include "server/memory_budget.h"
+#include "server/models.h"
 #include "storage/backup.h"
 #include "storage/crc32c.h"
 #include "storage/memory_engine.h"
@@ -41,13 +44,40 @@ std::expected<Store, std::string> open_store(const std::string& path, std::uniqu
   return Store{std::move(file), std::move(*reader)};
 }
 
+// The first format does not name its model. Every tree of znodes has this row. etcd's model can not have it:
+// all of its keys in that table have another length.
+std::expected<const DataModel*, std::string> model_of_rows(const std::string& file) {
+  const std::string mark = models::znode::child_key("/", "zookeeper");
+  bool found = false;
+  const auto read =
+      storage::read_backup(file, [&](storage::Table table, std::string_view key, std::string_view) {
+        found = found || (table == models::znode::table::children && key == mark);
+      });
+  if (!read) return std::unexpected(read.error());
+  return find_data_model(found ? "zookeeper" : "etcd");
+}
+
+std::expected<const DataModel*, std::string> if_fitting(const DataModel* model, const Keyspace& keyspace,
+                                                        const RestoreOptions& options) {
+  if (keyspace.model != model->name) {
+    return std::unexpected("keyspace '" + keyspace.name + "' has the model " + keyspace.model +
+                           ", and the snapshot has the model " + model->name);
+  }
+  if (keyspace.model != "etcd" && (options.incomplete || options.passed_revisions > 0))
+    return std::unexpected("--bump-revision and --incomplete are only for the etcd model");
+  return model;
+}
+
 // What the model says of itself stands in small tables: those are given to a model in memory.
 std::expected<BackupStatus, std::string> first_format_status(const std::string& file) {
   storage::MemoryHome home;
   auto engine = home.open_live();
   if (!engine) return std::unexpected(engine.error().what);
   std::uint32_t hash = 0;
-  const auto model = models::etcd::EtcdModel::create();
+  const auto kind = model_of_rows(file);
+  if (!kind) return std::unexpected(kind.error());
+  const auto model = (*kind)->make(MemoryBudget().answers);
+  static_assert(models::etcd::table::meta == models::znode::table::meta);
   replica::StateInspection inspection(model->inspection());
   const auto read =
       storage::read_backup(file, [&](storage::Table table, std::string_view key, std::string_view value) {
@@ -57,12 +87,17 @@ std::expected<BackupStatus, std::string> first_format_status(const std::string& 
         if (table == models::etcd::table::meta) (*engine)->put(table, key, Bytes::copy(value));
       });
   if (!read) return std::unexpected(read.error());
-  model->open(**engine);
-  return BackupStatus{.hash = hash,
-                      .revision = model->revision(),
-                      .keys = model->statistics().keys,
-                      .bytes = read->bytes,
-                      .flaw = inspection.verdict().value_or("")};
+  BackupStatus status{.hash = hash, .bytes = read->bytes, .flaw = inspection.verdict().value_or("")};
+  if (auto* store = dynamic_cast<models::etcd::EtcdModel*>(model.get())) {
+    store->open(**engine);
+    status.revision = store->revision();
+    status.keys = store->statistics().keys;
+  } else {
+    const auto tree = models::znode::load_state(**engine);
+    status.revision = tree.zxid;
+    status.keys = tree.nodes;
+  }
+  return status;
 }
 
 // Opens it; no File where it is in the first release's format.
@@ -111,9 +146,11 @@ std::expected<runtime::Restored, std::string> restore_node(const Config& config,
     return std::unexpected("a node that joins gets the state from its cluster; restore the first members");
   const auto chosen = choose(config, options.keyspace);
   if (!chosen) return std::unexpected(chosen.error());
-  if ((*chosen)->model != "etcd")
-    return std::unexpected("keyspace '" + (*chosen)->name + "' has the model " + (*chosen)->model +
-                           "; only the etcd model has backups");
+  auto file = open_snapshot(backup);
+  if (!file) return std::unexpected(file.error());
+  auto model = *file ? find_data_model("etcd") : model_of_rows(backup);
+  if (model) model = if_fitting(*model, **chosen, options);
+  if (!model) return std::unexpected(model.error());
   const auto protocol = registry::find((*chosen)->protocol);
   if (!protocol) return std::unexpected(protocol.error());
   runtime::RestoreConfig how;
@@ -123,7 +160,7 @@ std::expected<runtime::Restored, std::string> restore_node(const Config& config,
   how.identity = first_identity(config);
   how.keyspace = (*chosen)->name;
   how.runs = **protocol;
-  how.model = [] { return models::etcd::EtcdModel::create(); };
+  how.model = [make = (*model)->make] { return make(MemoryBudget().answers); };
   if (options.incomplete) how.salvage = models::etcd::salvage;
   if (options.passed_revisions > 0) {
     how.change = [&options](storage::Engine& engine) {
@@ -131,8 +168,6 @@ std::expected<runtime::Restored, std::string> restore_node(const Config& config,
     };
   }
   how.segment_bytes = config.segment_bytes;
-  auto file = open_snapshot(backup);
-  if (!file) return std::unexpected(file.error());
   if (!*file) return runtime::restore(how);
   auto store = open_store(backup, std::move(*file));
   if (!store) return std::unexpected(store.error());

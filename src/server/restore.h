@@ -1,5 +1,6 @@
 // Snapshots, as `quorate snapshot save` and `etcdctl snapshot save` make them, of this server or of etcd:
 // looked at, and made the beginning of a new cluster. Those of the first release have a format of their own.
+// `quorate znode snapshot` writes that format too.
 #pragma once
 
 #include <cstdint>

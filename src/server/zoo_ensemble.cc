@@ -51,6 +51,7 @@ ZooEnsemble::ZooEnsemble(const Served& served)
 void ZooEnsemble::start() {
   lead();
   answer_finished();
+  backups_.drop_idle();
   timer_.expires_after(look_interval);
   timer_.async_wait(while_alive([this](const boost::system::error_code& cancelled) {
     if (!cancelled) start();
@@ -127,8 +128,10 @@ void ZooEnsemble::administer(znode::Request request, replica::Done done) {
   served_.keyspace.read(
       replicated_log::ReadMode::quorum, while_alive([this, job](const replica::Outcome<Index>& fresh) {
         if (!fresh) return job->done(std::unexpected(fresh.error()));
-        static_cast<znode::OpCode>(job->request.type) == znode::OpCode::reconfig ? check(job)
-                                                                                 : change_protocol(job);
+        const auto type = static_cast<znode::OpCode>(job->request.type);
+        if (type == znode::backup_op)
+          return reply(*job, znode::Error::ok, backups_.next_piece(served_.keyspace, job->request));
+        type == znode::OpCode::reconfig ? check(job) : change_protocol(job);
       }));
 }
 

@@ -14,6 +14,7 @@
 
 #include "models/znode/znode_model.h"
 #include "server/service.h"
+#include "server/zoo_backups.h"
 #include "server/zoo_members.h"
 
 namespace quorate::server {
@@ -24,7 +25,7 @@ class ZooEnsemble {
 
   void start();
   void look_soon();  // the leader changed
-  // `reconfig`, or a request about the protocol. `done` gets the answer for the client.
+  // `reconfig`, or a request about the protocol or a backup. `done` gets the answer for the client.
   void administer(models::znode::Request request, replica::Done done);
   [[nodiscard]] std::string text() const;  // of /zookeeper/config
 
@@ -65,6 +66,7 @@ class ZooEnsemble {
 
   Served served_;
   ZooServers configured_;  // by zoo.cfg
+  ZooBackups backups_;
   boost::asio::steady_timer timer_;
   bool busy_ = false;            // a step of lead() is under way
   std::vector<JobPtr> written_;  // they wait for the members to change

@@ -74,10 +74,10 @@ class Ensemble:
             file.seek(0)
             return file.read()
 
-    def start(self, *numbers: int) -> None:
+    def start(self, *numbers: int, flags: Iterable[str] = ()) -> None:
         for n in numbers:
             with open(self.data(n) + '.log', 'ab') as log:
-                self.processes[n] = subprocess.Popen([*self.program, self.data(n) + '.cfg'], stdout=log, stderr=log,
+                self.processes[n] = subprocess.Popen([*self.program, self.data(n) + '.cfg', *flags], stdout=log, stderr=log,
                                                      stdin=subprocess.DEVNULL)
 
     def kill(self, *numbers: int) -> None:

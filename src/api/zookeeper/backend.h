@@ -42,7 +42,7 @@ class Backend {
   // Commands of one `stream` are carried out in the order in which they are given; 0: it does not matter.
   virtual void propose(Bytes command, replica::Done done, std::uint64_t stream = 0) = 0;
   virtual void read(replicated_log::ReadMode mode, replica::ReadDone done) = 0;
-  // Carries out a request that changes the ensemble itself (znode::is_administration).
+  // Carries out a request that changes or backs up the ensemble (znode::is_administration).
   virtual void administer(znode::Request request, replica::Done done) = 0;
   [[nodiscard]] virtual std::string servers() const { return {}; }  // the text of /zookeeper/config
   [[nodiscard]] virtual znode::ZnodeModel& model() = 0;

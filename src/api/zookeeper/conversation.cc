@@ -18,7 +18,7 @@ constexpr std::size_t length_size = 4;
 // What a client may ask for behind its greeting.
 bool is_request(znode::OpCode type) {
   const auto code = static_cast<std::int32_t>(type);
-  return type == znode::OpCode::close_session || type == znode::protocol_op ||
+  return type == znode::OpCode::close_session || znode::is_administration(type) ||
          (code >= 1 && code <= 22 && code != 10) || (code >= 101 && code <= 107);
 }
 

@@ -1,4 +1,4 @@
-// Quorate's own request on ZooKeeper's port. ZooKeeper answers it with Unimplemented.
+// Quorate's own requests on ZooKeeper's port. ZooKeeper answers them with Unimplemented.
 #pragma once
 
 #include <string_view>
@@ -23,9 +23,24 @@ struct ProtocolResponse {
 };
 BOOST_DESCRIBE_STRUCT(ProtocolResponse, (), (protocol, refusal))
 
+// Reads a backup of the whole state (storage/backup.h), piece by piece. Only the super user may.
+inline constexpr OpCode backup_op{0x5101};
+
+struct BackupRequest {
+  std::int64_t offset = 0;  // the bytes received so far; 0 begins a new backup
+};
+BOOST_DESCRIBE_STRUCT(BackupRequest, (), (offset))
+
+struct BackupResponse {
+  std::string_view piece = {};
+  bool last = false;
+  std::string_view refusal = {};
+};
+BOOST_DESCRIBE_STRUCT(BackupResponse, (), (piece, last, refusal))
+
 // The server carries these out in several steps, not by one command.
 [[nodiscard]] constexpr bool is_administration(OpCode type) {
-  return type == OpCode::reconfig || type == protocol_op;
+  return type == OpCode::reconfig || type == protocol_op || type == backup_op;
 }
 
 }  // namespace quorate::models::znode

@@ -1,0 +1,90 @@
+#!/usr/bin/env python3
+"""An ensemble comes back after a disaster: from its last server, or from a snapshot."""
+import json
+import shutil
+import struct
+import sys
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from cluster import QUORATE, ROOT, run, wait_for
+from ensemble import Ensemble, Session, create, get_data, request, set_data
+from members import execute
+from zookeeper_ensemble_test import DYNAMIC, SUPER, fails, listed, start_waiting, succeeds
+
+BACKUP = 0x5101
+
+
+def the_last_server_goes_on_and_grows_again() -> None:
+    with TemporaryDirectory() as folder, Ensemble(folder, DYNAMIC) as servers:
+        survivor = servers.hosts(2)
+        wait_for('the list', lambda: listed(survivor) == [1, 2, 3])
+        succeeds(survivor, 'create', '/kept', 'v')
+        servers.kill(1, 2, 3)
+        servers.start(2, flags=['--force-new-cluster'])
+        wait_for('a list without the lost servers', lambda: listed(survivor) == [2])
+        assert 'one emptied server at a time' in servers.log(2)
+        servers.kill(2)
+        servers.start(2)
+        servers.ready()
+        del servers.lines[1], servers.lines[3]
+        for n in (1, 3):
+            shutil.rmtree(servers.data(n))
+            servers.add(n)
+            start_waiting(servers, n)
+            succeeds(survivor, 'reconfig', '--add', servers.lines[n], *SUPER)
+            servers.ready()
+        servers.kill(2)
+        servers.leader()
+        servers.ready()
+        assert succeeds(servers.hosts(3), 'get', '/kept') == 'v\n'
+
+
+def a_snapshot_begins_an_ensemble_of_other_servers() -> None:
+    with TemporaryDirectory() as folder:
+        file, paths = f'{folder}/tree.db', [f'/n{i}' for i in range(10)]
+        with Ensemble(folder, DYNAMIC, numbers=[1]) as old:
+            session = Session(old.ports[1]).opened()
+            session.ask(*(create(path, bytes(100_000)) for path in paths))
+            before = session.ask(*map(get_data, paths))
+            succeeds(old.hosts(), 'create', '/private', 'v', 'auth::cdrwa', '--user', 'ann:pw')
+            for user in ((), ('--user', 'ann:pw'), ('--user', 'super:wrong')):
+                fails('only the super user', old.hosts(), 'snapshot', file, *user)
+            assert not Path(file).exists()
+            succeeds(old.hosts(), 'snapshot', file, *SUPER)
+        assert json.loads(execute(QUORATE, 'snapshot', 'status', file, '--json'))['revision'] > session.zxid
+        new = Ensemble(folder, DYNAMIC, numbers=[4, 5, 6])
+        restore, config = (QUORATE, 'snapshot', 'restore'), f'--config={new.data(4)}.cfg'
+        assert 'snapshot has the model zookeeper' in execute(*restore, file, f'--data-dir={folder}/etcd', fails=True)
+        assert 'snapshot has the model etcd' in execute(*restore, f'{ROOT}/tests/fixtures/first-release.snapshot', config, fails=True)
+        assert 'only for the etcd model' in execute(*restore, file, config, '--bump-revision=9', '--mark-compacted', fails=True)
+        for n in new.ports:
+            execute(*restore, file, f'--config={new.data(n)}.cfg')
+        with new:
+            wait_for('the new servers', lambda: listed(new.hosts()) == [4, 5, 6])
+            assert Session(new.ports[5]).opened().ask(*map(get_data, paths)) == before
+            fails('Insufficient permission', new.hosts(), 'get', '/private')
+            succeeds(new.hosts(), 'set', '/private', 'w', '--user', 'ann:pw')
+
+
+def a_snapshot_shows_one_moment_and_few_are_open() -> None:
+    def read(session: Session, offset: int) -> bytes:
+        return session.ask(request(BACKUP, struct.pack('>q', offset)))[0]
+
+    with TemporaryDirectory() as folder, Ensemble(folder, 'skipACL=yes', numbers=[1]) as servers:
+        sessions = [Session(servers.ports[1]).opened() for _ in range(5)]
+        first, saved, last = sessions[0], b'', False
+        first.ask(create('/large', bytes(500_000)), create('/z', b'as it was'))
+        while not last:
+            answer = read(first, len(saved))
+            piece, last = struct.unpack(f'>4x{int.from_bytes(answer[:4], "big")}s?4x', answer)
+            saved += piece
+            first.ask(set_data('/z', b'changed meanwhile'))
+        assert b'as it was' in saved and b'changed meanwhile' not in saved
+        assert [b'too many backups' in read(session, 0) for session in sessions] == [False] * 4 + [True]
+        assert b'was interrupted' in read(first, -1)
+
+
+if __name__ == '__main__':
+    sys.exit(run([the_last_server_goes_on_and_grows_again, a_snapshot_begins_an_ensemble_of_other_servers,
+                  a_snapshot_shows_one_moment_and_few_are_open]))
