@@ -42,3 +42,70 @@ tests:
               summary: a is at 90% of its quota
               runbook: 'docs/guide/alerts.md#there-is-no-space'
       - {eval_time: 40m, alertname: QuorateDiskFull}
+
+  # The instance "bad" is past each threshold, and "good" stays below it.
+  - interval: 1m
+    input_series:
+      - {series: 'etcd_server_leader_changes_seen_total{instance="bad"}', values: '0+1x60'}
+      - {series: 'etcd_server_leader_changes_seen_total{instance="good"}', values: '0x30 2x30'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="bad", le="0.5"}', values: '0x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="good", le="0.5"}', values: '0+100x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="bad", le="1"}', values: '0+100x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="good", le="1"}', values: '0+100x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="bad", le="+Inf"}', values: '0+100x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="good", le="+Inf"}', values: '0+100x60'}
+      - {series: 'quorate_low_on_space{instance="bad"}', values: '1x60'}
+      - {series: 'quorate_low_on_space{instance="good"}', values: '0x60'}
+      - {series: 'quorate_rejoining{instance="bad"}', values: '1x60'}
+      - {series: 'quorate_rejoining{instance="good"}', values: '0x20 1x40'}
+      - {series: 'grpc_server_handled_total{instance="bad", grpc_code="NotFound"}', values: '0+90x60'}
+      - {series: 'grpc_server_handled_total{instance="good", grpc_code="NotFound"}', values: '0+96x60'}
+      - {series: 'grpc_server_handled_total{instance="bad", grpc_code="Unavailable"}', values: '0+10x60'}
+      - {series: 'grpc_server_handled_total{instance="good", grpc_code="Unavailable"}', values: '0+4x60'}
+      - {series: 'process_open_fds{instance="bad", job="quorate"}', values: '90x60'}
+      - {series: 'process_open_fds{instance="good", job="quorate"}', values: '79x60'}
+      - {series: 'process_max_fds{instance="bad", job="quorate"}', values: '100x60'}
+      - {series: 'process_max_fds{instance="good", job="quorate"}', values: '100x60'}
+    alert_rule_test:
+      - eval_time: 40m
+        alertname: QuorateLeaderChangesOften
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: bad}
+            exp_annotations:
+              summary: 'bad saw 15 changes of the leader in 15 minutes'
+              runbook: 'docs/guide/alerts.md#the-leader-changes-often'
+      - eval_time: 40m
+        alertname: QuorateDiskSlow
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: bad}
+            exp_annotations:
+              summary: 'bad: one fsync in a hundred takes longer than 995ms'
+              runbook: 'docs/guide/alerts.md#the-disk-is-slow'
+      - eval_time: 40m
+        alertname: QuorateDiskFull
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: bad}
+            exp_annotations:
+              summary: 'bad has no room left: the cluster takes nothing new'
+              runbook: 'docs/guide/alerts.md#there-is-no-space'
+      - eval_time: 40m
+        alertname: QuorateRejoining
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: bad}
+            exp_annotations:
+              summary: 'bad lost its log and does not get it back from the others'
+              runbook: 'docs/guide/alerts.md#a-member-can-not-come-back'
+      - eval_time: 40m
+        alertname: QuorateCallsFail
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: bad}
+            exp_annotations:
+              summary: 'bad: 10% of the calls fail'
+              runbook: 'docs/guide/alerts.md#calls-fail'
+      - eval_time: 40m
+        alertname: QuorateDescriptorsScarce
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate, instance: bad}
+            exp_annotations:
+              summary: 'bad uses 90% of the file descriptors it may have'
+              runbook: 'docs/guide/alerts.md#descriptors-are-scarce'

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """What deploy/ asks of metrics, a running node has; where promtool is installed, it tests the rules."""
+import functools
 import glob
 import json
 import os
@@ -7,10 +8,10 @@ import re
 import shutil
 import subprocess
 import sys
-import tempfile
 import urllib.request
 
-from cluster import ROOT, Server, run
+from cluster import ROOT, STEADY, run
+from members import Site, started
 
 os.environ['PATH'] += os.pathsep + os.path.join(ROOT, 'build/debian/usr/bin')  # tools/install-dependencies --checks
 
@@ -32,14 +33,39 @@ def expressions():
             yield from (target['expr'] for target in panel['targets'])
 
 
+@functools.cache
+def scraped() -> str:
+    """The metrics of a node with a peer, after a call and a watch."""
+    with Site() as site:
+        member = started(site.members('n', 2, flags=STEADY))[0]
+        member.verb('put', 'k', 'v')
+        member.post('watch', {'create_request': {'key': 'AA=='}})
+        with urllib.request.urlopen(f'http://{member.client}/metrics', timeout=30) as page:
+            return str(page.read().decode())
+
+
+def every_label_is_there() -> None:
+    of_prometheus, checked = {'job', 'instance'}, set()
+    # A code other than OK gets its series only when a call has ended with it.
+    codes = re.findall(r'"(\w+)"', text_of(os.path.join(ROOT, 'src', 'api', 'http', 'code.h')))
+    for expression in expressions():
+        grouped = set(re.findall(r'\w+', ' '.join(re.findall(r'by \(([^)]*)\)', expression))))
+        for name, selector in re.findall(rf'({METRIC.pattern})(\{{[^}}]*\}})?', re.sub(r'by \([^)]*\)', ' ', expression)):
+            series = re.findall(rf'^{name}[{{ ].*', scraped(), re.M)
+            assert series, f'{name} has no sample'
+            there = set(re.findall(r'(\w+)="([^"]*)"', ' '.join(series)))
+            if ('grpc_code', 'OK') in there:
+                there |= {('grpc_code', code) for code in codes}
+            asked = dict.fromkeys(grouped, '.*') | dict(re.findall(r'(\w+)[=!~]+"([^"]*)"', selector))
+            for label in asked.keys() - of_prometheus:
+                checked.add(label)
+                for pattern in asked[label].split('|'):
+                    assert any(key == label and re.fullmatch(pattern, value) for key, value in there), (name, label, pattern)
+    assert 'grpc_code' in checked
+
+
 def every_metric_is_there():
-    folder = tempfile.mkdtemp(prefix='alerts-')
-    try:
-        with Server(folder, 'a') as node:
-            with urllib.request.urlopen(f'http://127.0.0.1:{node.client}/metrics', timeout=30) as page:
-                there = set(re.findall(r'^# TYPE (\S+)', page.read().decode(), re.M))
-    finally:
-        shutil.rmtree(folder)
+    there = set(re.findall(r'^# TYPE (\S+)', scraped(), re.M))
     asked = {re.sub(r'_bucket$', '', name) for expression in expressions()
              for name in METRIC.findall(re.sub(r'\{[^}]*\}|by \([^)]*\)', ' ', expression))}
     assert len(asked) > 25 and not asked - there, asked - there
@@ -55,6 +81,8 @@ def each_alert_has_its_page():
 
 
 def the_rules_do_what_they_say():
+    fired = re.findall(r'alertname: (\w+)\s+exp_alerts:', text_of(RULES.replace('.yml', '_test.yml')))
+    assert set(fired) == set(re.findall(r'- alert: (\w+)', text_of(RULES))), 'each alert needs a case in which it fires'
     if not shutil.which('promtool'):
         return print('promtool is not installed (package prometheus): the rules are not tested')
     for words in (['check', 'rules', RULES], ['test', 'rules', RULES.replace('.yml', '_test.yml')]):
@@ -62,4 +90,4 @@ def the_rules_do_what_they_say():
 
 
 if __name__ == '__main__':
-    sys.exit(run([every_metric_is_there, each_alert_has_its_page, the_rules_do_what_they_say]))
+    sys.exit(run([every_metric_is_there, every_label_is_there, each_alert_has_its_page, the_rules_do_what_they_say]))
