@@ -1,15 +1,14 @@
 #!/usr/bin/env python3
 """The protocol of a keyspace: changed while clients write, kept by the data, and agreed on by the members."""
-import http.client
 import os
 import shutil
 import subprocess
 import sys
 import tempfile
 import threading
-import time
 
 from cluster import QUORATE, Gateway, b64, free_port, run, serving, stop, wait_for
+from load import contended_lock, progress, watched_writers
 
 TEMPORARY = tempfile.mkdtemp(prefix='quorate-e2e-')
 
@@ -53,51 +52,8 @@ def change(node, protocol):
     wait_for(f'{protocol} to carry the keyspace', done, 60)
 
 
-class Writer(threading.Thread):
-    """Puts each key once. What fails is not repeated: it may have happened, or not."""
-
-    def __init__(self, node, number):
-        super().__init__()
-        self.node, self.number, self.done, self.over, self.pause = node, number, [], False, 0
-
-    def run(self):
-        gateway, count, last = None, 0, time.monotonic()
-        while not self.over:
-            count += 1
-            key = f'w{self.number}/{count}'
-            try:
-                gateway = gateway or Gateway(self.node.client, 10)
-                gateway.put(key, 'x')
-                self.done.append(key)
-                self.pause, last = max(self.pause, time.monotonic() - last), time.monotonic()
-            except (OSError, ValueError, http.client.HTTPException):
-                gateway = None
-                time.sleep(0.02)
-
-
-def versions(node):
-    answer = Gateway(node.client, 30).call('/v3/kv/range', {'key': b64('w'), 'range_end': b64('x')})
-    return {kv['key']: kv['version'] for kv in answer.get('kvs', [])}
-
-
-def each_write_once(nodes: list[Node], writers: list[Writer]) -> int:
-    """Ends the writers, and checks every node. Returns the number of acknowledged writes."""
-    for writer in writers:
-        writer.over = True
-    for writer in writers:
-        writer.join()
-    done = {b64(key) for writer in writers for key in writer.done}
-    assert len(done) > 100, len(done)
-    for node in nodes:
-        found = versions(node)
-        assert not done - found.keys(), f'lost at node {node.number}: {sorted(done - found.keys())[:5]}'
-        assert set(found.values()) == {'1'}, 'done twice'
-    return len(done)
-
-
 def changes_under_load():
     nodes = [Node('load', number) for number in (1, 2, 3)]
-    writers = []
     try:
         for node in nodes:
             node.start(nodes)
@@ -105,33 +61,26 @@ def changes_under_load():
         first = Gateway(nodes[0].client, 10)
         lease = first.call('/v3/lease/grant', {'TTL': 600})['ID']
         first.call('/v3/kv/put', {'key': b64('leased'), 'value': b64('x'), 'lease': lease})
-        writers = [Writer(node, number) for number, node in enumerate(nodes * 2)]
-        for writer in writers:
-            writer.start()
-        time.sleep(0.5)
-        for node, protocol in ((nodes[0], 'multi_paxos'), (nodes[1], 'raft')):
-            change(node, protocol)
-            time.sleep(0.5)
-        print('the longest pause of a writer, ms:', round(1000 * max(w.pause for w in writers)))
-        nodes[2].kill()  # it misses two changes, and more
-        for protocol in ('paxos', 'raft', 'multi_paxos'):
-            change(nodes[0], protocol)
-        nodes[2].start(nodes)
-        serving(nodes[2].client)
-        killer = threading.Timer(0.01, nodes[1].kill)  # in the midst of one
-        killer.start()
-        change(nodes[0], 'raft')
-        killer.join()
-        nodes[1].start(nodes)
-        serving(*(node.client for node in nodes))
-        time.sleep(0.5)
-        each_write_once(nodes, writers)
+        with contended_lock(nodes[0]), watched_writers(nodes) as writers:
+            for node, protocol in ((nodes[0], 'multi_paxos'), (nodes[1], 'raft')):
+                change(node, protocol)
+                progress(writers)
+            print('the longest pause of a writer, ms:', round(1000 * max(w.pause for w in writers)))
+            nodes[2].kill()  # it misses two changes, and more
+            for protocol in ('paxos', 'raft', 'multi_paxos'):
+                change(nodes[0], protocol)
+            nodes[2].start(nodes)
+            serving(nodes[2].client)
+            killer = threading.Timer(0.01, nodes[1].kill)  # in the midst of one
+            killer.start()
+            change(nodes[0], 'raft')
+            killer.join()
+            nodes[1].start(nodes)
+            serving(*(node.client for node in nodes))
         for node in nodes:
             assert 'protocol raft, generation 6' in keyspace(node, 'show', 'default').stdout
             assert Gateway(node.client, 10).get('leased') == 'x'
     finally:
-        for writer in writers:
-            writer.over = True
         stop(*(node.process for node in nodes))
 
 

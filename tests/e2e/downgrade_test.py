@@ -1,7 +1,5 @@
 #!/usr/bin/env python3
-"""`quorate downgrade`: downgrade_test.py [BINARY OF THE PREVIOUS RELEASE]
-
-With the binary, a cluster under load also goes to that release and back, one member at a time."""
+"""`quorate downgrade`. The rolling downgrade needs the previous release's binary, so tests/upgrade runs it."""
 import sys
 
 from cluster import QUORATE, run, stop, wait_for
@@ -42,12 +40,12 @@ def replace(member: Member, program: str, writer: Writer) -> None:
     writer.await_more()
 
 
-def members_go_back_and_forth_under_load() -> None:
+def members_go_back_and_forth_under_load(old: str) -> None:
     for protocol in ('raft', 'paxos'):
         with Site() as site:
             members = started(site.members('n', 3, flags=['--protocol', protocol, '--snapshot-count=100']))
             members[0].verb('downgrade', 'enable', '3.4')
-            for turn, program in enumerate((sys.argv[1], QUORATE)):
+            for turn, program in enumerate((old, QUORATE)):
                 for member in members:
                     with Writer(members, f'{turn}/{member.data.name}/') as writer:
                         replace(member, program, writer)
@@ -63,4 +61,4 @@ def expect_one_state(members: list[Member]) -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(run([a_downgrade_holds_new_features_back] + [members_go_back_and_forth_under_load] * len(sys.argv[1:2])))
+    sys.exit(run([a_downgrade_holds_new_features_back]))

@@ -13,6 +13,7 @@ import time
 from collections.abc import Iterator
 
 from cluster import QUORATE, Gateway, b64, free_port, run, serving, stop, wait_for
+from load import contended_lock, progress, watched_writers
 
 TRAITOR = os.path.join(os.path.dirname(os.path.realpath(QUORATE)), 'quorate-traitor')
 
@@ -138,17 +139,20 @@ def the_protocol_changes_to_them_and_back() -> None:
             node.start(nodes, 'raft')
         serving(*(node.client for node in nodes))
         change = ('keyspace', 'set', 'default', '--protocol')
-        wait_for('pbft', lambda: 'under pbft' in nodes[0].ask(*change, 'pbft'))
-        for node in nodes:
-            node.put('pbft', 'v')
-        nodes[3].kill()
-        vote(nodes, *change, 'hotstuff')
-        nodes[2].put('hotstuff', 'v')
-        nodes[3].start(nodes, 'raft')
-        assert nodes[3].get('hotstuff') == 'v'
-        vote(nodes, *change, 'raft')
-        wait_for('the third change', lambda: 'raft from here on, generation 3' in nodes[3].log())
-        nodes[3].put('raft', 'v')
+        with contended_lock(nodes[0]), watched_writers(nodes) as writers:
+            wait_for('pbft', lambda: 'under pbft' in nodes[0].ask(*change, 'pbft'))
+            for node in nodes:
+                node.put('pbft', 'v')
+            progress(writers)
+            nodes[3].kill()
+            vote(nodes, *change, 'hotstuff')
+            nodes[2].put('hotstuff', 'v')
+            nodes[3].start(nodes, 'raft')
+            assert nodes[3].get('hotstuff') == 'v'
+            progress(writers)
+            vote(nodes, *change, 'raft')
+            wait_for('the third change', lambda: 'raft from here on, generation 3' in nodes[3].log())
+            nodes[3].put('raft', 'v')
         assert [nodes[0].get(key) for key in ('pbft', 'hotstuff', 'raft')] == ['v'] * 3
 
 
