@@ -386,10 +386,12 @@ void Node::log_durable(Ticket upto) {
 
 void Node::flush_state(Index upto) {
   flush_due_ = replica_->engine().begin_flush();
+  flush_upto_ = upto;
   schedule(EventKind::flush, stage_->tuning.flush_time, upto.value);
 }
 
 void Node::flush_engine(Index upto) {
+  if (upto != flush_upto_) return;  // of a state that was replaced
   auto flush = std::exchange(flush_due_, nullptr);
   if (!flush) return;
   // The state has a disk access of its own: it may fail, and power may go just before or just behind it.

@@ -154,6 +154,7 @@ class Node final : public replica::Host {
   std::size_t syncing_groups_ = 0;
   bool syncing_ = false;
   storage::Engine::FlushJob flush_due_;
+  Index flush_upto_;
   bool pump_due_ = false;
   bool stalled_ = false;
   std::shared_ptr<const storage::Reader> pinned_;  // a client that reads an old state, through a restore too

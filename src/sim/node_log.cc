@@ -75,6 +75,10 @@ bool Node::begin_log_anew(const Membership* members) {
   auto writes = members == nullptr
                     ? replica::Replica::rejoin(home_, id_, records, how, name)
                     : replica::Replica::rejoin_without_state(id_, records, *members, how, name);
+  if (unreadable_) {  // a real process ends at that read
+    refusal_ = halted_.value_or("");
+    return false;
+  }
   if (!writes) {
     refusal_ += "; " + writes.error();
     return false;

@@ -201,9 +201,10 @@ void set_option(Options& options, const std::string& word) {
   } else if (word == "damaged-majority") {
     options.damaged_majority = true;
   } else {
-    const auto kinds = FaultSet::parse(word);
+    const bool only = word.starts_with("only=");
+    const auto kinds = FaultSet::parse(word.substr(only ? 5 : 0));
     ASSERT_TRUE(kinds) << word;
-    options.together = *kinds;
+    (only ? options.faults : options.together) = *kinds;
   }
 }
 
