@@ -32,7 +32,8 @@ void CatchingUp::heard_of_later(const Env& env, NodeId from) {
   if (common_.generation_is_over() || env.now < asked_at_ + common_.config.retry_interval / 4) return;
   asked_at_ = env.now;
   // Who joined, and has not come to an entry that says who takes part, can not begin a generation with that.
-  const bool knows_members = !common_.state.applied().membership.members.empty();
+  // After a repair, the members may be later ones than those of the next entries.
+  const bool knows_members = !common_.rejoining && !common_.state.applied().membership.members.empty();
   common_.send(from, AskRest{common_.lineage.now().number, knows_members ? sure_of().next() : Index()});
 }
 

@@ -70,6 +70,7 @@ struct GenerationRecord {
   // The membership entries among those that took effect. A protocol may leave a void one in its log, and is
   // not there to say so at the next start. Absent: all took effect.
   std::optional<std::vector<Index>> changes = {};
+  Membership first = {};  // before entry 1, as the first protocol told it; empty: as configured
 };
 inline constexpr const char* generation_key = "host/generation";
 
@@ -77,7 +78,7 @@ BOOST_DESCRIBE_STRUCT(Past, (), (protocol, end))
 BOOST_DESCRIBE_STRUCT(Generation, (), (number, protocol, past))
 BOOST_DESCRIBE_STRUCT(Succession, (), (ends, from, to, members, known, departed))
 BOOST_DESCRIBE_STRUCT(SuccessionResult, (), (done, now))
-BOOST_DESCRIBE_STRUCT(GenerationRecord, (), (generation, begins, changes))
+BOOST_DESCRIBE_STRUCT(GenerationRecord, (), (generation, begins, changes, first))
 
 [[nodiscard]] inline Generation next_generation(Generation now, const Succession& by, Index end) {
   constexpr std::size_t most_remembered = 256;

@@ -75,6 +75,7 @@ std::unique_ptr<Lineage::Protocol> Lineage::resume(Recovered recovered, Generati
     if (auto decoded = codec::decode<GenerationRecord>(record.mapped())) {
       blank_void_changes(*decoded, recovered.log);
       begins_ = std::move(decoded->begins);
+      first_ = std::move(decoded->first);
     }
   } else if (!now_.protocol.empty()) {
     this->record();
@@ -158,7 +159,7 @@ void Lineage::add(Write write) {
 }
 
 void Lineage::record() {
-  const GenerationRecord written{now_, begins_, std::vector(changes_.begin(), changes_.end())};
+  const GenerationRecord written{now_, begins_, std::vector(changes_.begin(), changes_.end()), first_};
   add(PutRecord{generation_key, codec::encode(written)});
 }
 

@@ -54,6 +54,11 @@ class Lineage {
   [[nodiscard]] std::unique_ptr<Protocol> begin(Generation next, const SnapshotMeta& state, bool durable,
                                                 std::vector<Entry> rest, NodeId first_leader);
   [[nodiscard]] Index begins() const { return begins_.index; }
+  // The members before entry 1. A node that joined has them from its first protocol only.
+  void note_first_members(const Membership& first) { first_ = first; }
+  [[nodiscard]] const Membership& first_members() const {
+    return first_.members.empty() ? settings_.initial : first_;
+  }
   void committed(const Entry& entry) {
     if (entry.kind == EntryKind::membership) changes_.insert(entry.index);
   }
@@ -95,6 +100,7 @@ class Lineage {
   std::set<RecordKey> records_;
   Index last_;
   Index cut_;
+  Membership first_;
   std::set<Index> changes_;   // committed membership entries behind the cut
   std::uint64_t offset_ = 0;  // the last ticket of earlier generations
   std::uint64_t ticket_ = 0;  // the host's last

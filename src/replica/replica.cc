@@ -86,7 +86,7 @@ void Replica::start(Env& env) {
   if (runner_.protocol() == nullptr) return common_.halt(fault_);
   guard_.begin(env);
   if (auto entries = common_.lineage.take_unapplied(); !entries.empty()) {
-    common_.state.assume(common_.config.settings.initial);  // as the first protocol would have told
+    common_.state.assume(common_.lineage.first_members());  // as the first protocol would have told
     on(env, rl::Committed{std::move(entries)});
   }
   runner_.start(env);
@@ -263,6 +263,10 @@ void Replica::on(Env& env, const rl::LeaderChanged& event) {
 void Replica::on(rl::MembershipChanged&& event) {
   // A snapshot of a cluster that was never changed must name its members too, or no receiver can use it.
   if (event.committed && event.index <= applied()) common_.state.assume(event.membership);
+  if (event.committed && event.index.none() && common_.committed.none() && generation().number == 0) {
+    common_.state.begin_with(event.membership);
+    common_.lineage.note_first_members(event.membership);
+  }
   common_.membership = std::move(event.membership);
   fill_contexts(common_.membership.members, common_.config.settings.initial);
   common_.membership_index = event.index;

@@ -104,6 +104,10 @@ std::optional<rl::Restore> Snapshots::on_frame(Env& env, NodeId from, SnapshotCh
   const std::uint64_t generation = common_.lineage.now().number;
   if (frame.meta.index <= common_.committed || frame.generation < generation) {  // nothing in it is new
     common_.send(from, SnapshotAck{.transfer = frame.transfer, .done = true});
+    // After a restart the protocol may know less than the state, and ask for entries that the others have
+    // cut.
+    if (frame.generation == generation && frame.meta.index <= started_at_)
+      runner_.tell(env, rl::SnapshotReceived{from, frame.epoch, std::move(frame.meta)});
     return std::nullopt;
   }
   auto taken = receiver_.chunk(from, frame, env.now);

@@ -66,6 +66,7 @@ class Snapshots {
 
   Common& common_;
   Runner& runner_;
+  Index started_at_ = common_.state.applied().index;  // of the durable state that this process found
   std::map<NodeId, SnapshotSender> senders_;
   std::map<NodeId, RefusedOffer> refused_offers_;
   std::vector<replicated_log::SendSnapshot> wanted_;          // asked for while the state was not settled

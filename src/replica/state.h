@@ -92,6 +92,8 @@ class State {
 
   // The membership in force at the applied index, told from outside: the initial one stands in no entry.
   void assume(const Membership& membership);
+  // Before the first entry. A node that lost its state has assumed later members until then.
+  void begin_with(const Membership& first) { applied_.membership = reached_.membership = first; }
   void keep_recent(std::size_t bytes) { most_recent_bytes_ = bytes; }
 
   [[nodiscard]] const AppliedPoint& applied() const { return applied_; }

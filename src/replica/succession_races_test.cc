@@ -78,6 +78,7 @@ TEST_F(SuccessionRace, AJoinerLearnsTheFirstMembers) {
 }
 
 TEST_F(SuccessionRace, AVoidChangeStaysVoidAfterARestart) {
+  emit(0, rl::MembershipChanged{voters(4), Index(), true});
   write(0, AppendEntries{{change(1, voters(3)), change(2, voters(1)), end(3)}});
   emit(0, rl::Committed{{change(1, voters(3)), noop(2), end(3)}});
   write(0, AppendEntries{{noop(4)}});
@@ -85,6 +86,7 @@ TEST_F(SuccessionRace, AVoidChangeStaysVoidAfterARestart) {
   cluster_.restart(0);
   EXPECT_EQ(at(0).applied(), Index(3));
   EXPECT_EQ(State::read_applied(at(0).engine()).membership, voters(3));
+  EXPECT_THAT(at(0).departed(), ElementsAre(NodeId(4))) << "only the old protocol knew the first members";
 }
 
 TEST_F(SuccessionRace, ANodeThatLostItsStateTakesNoMemberForRemoved) {
