@@ -213,6 +213,8 @@ Value SlotLog::value_at(Index slot) const {
 void SlotLog::on(Env&, NodeId from, const CatchUp& m, Out& out) {
   if (m.from.none() || m.from > next_ || awaiting_configurations_) return;
   if (m.from < log_begin()) {
+    // The receiver of a snapshot takes no part until it has these. This node may be gone when it asks.
+    out.send(from, Values{next_, {}, decided_prefix(), configurations_.list()});
     if (sending_snapshot_.contains(from)) return;
     sending_snapshot_[from] = true;
     return out.emit(replicated_log::SendSnapshot{from, Epoch(1)});
@@ -229,6 +231,7 @@ void SlotLog::on(Env&, NodeId from, const CatchUp& m, Out& out) {
 void SlotLog::on(Env&, NodeId from, const Values& m, Out& out) {
   if (m.first.none() || m.values.size() > m.decided.value || m.first.value > m.decided.value + 1) return;
   adopt(m, out);
+  if (m.values.empty() && !m.configurations.empty() && m.decided > foretold_.decided) foretold_ = m;
   const Index before = next_;
   Index slot = m.first;
   for (const auto& value : m.values) {
@@ -311,6 +314,7 @@ void SlotLog::ask(Env&, const replicated_log::SnapshotReceived& r, Out& out) {
   change_.reset();
   configurations_.reset({{Index(), Index(1), r.meta.membership}});
   out.emit(replicated_log::Restore{r.meta}, restored_);
+  adopt(foretold_, out);
   collect(out);
   if (!r.from.none() && r.from != self_) out.send(r.from, CatchUp{next_}, restored_);
 }

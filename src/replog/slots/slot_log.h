@@ -161,6 +161,7 @@ class SlotLog {
   std::vector<Decided> fresh_;            // decided in this step, to be persisted and told
   std::vector<Write> erasures_;           // with them
   Ticket restored_;                       // what follows a Restore must not overtake it
+  Values foretold_;                       // the configurations that came ahead of a snapshot
   bool awaiting_configurations_ = false;  // nobody told yet who takes part behind the prefix
   std::optional<Configuration> change_;   // decided, not yet in force
   std::map<NodeId, bool> sending_snapshot_;
