@@ -29,6 +29,9 @@ class LayeredEngine final : public Engine {
   [[nodiscard]] std::unique_ptr<Cursor> cursor(Table table) const override;
   void put(Table table, std::string_view key, Bytes value) override;
   void erase(Table table, std::string_view key) override;
+  void prefetch(Table table, std::span<const std::string_view> keys) const override {
+    active_->prefetch(table, keys);
+  }
   [[nodiscard]] FlushJob begin_flush() override;
   [[nodiscard]] std::shared_ptr<const Reader> snapshot() const override;
   [[nodiscard]] std::uint64_t bytes_on_disk() const override;

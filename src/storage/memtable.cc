@@ -73,6 +73,23 @@ const Memtable::Row* Memtable::find(Table table, std::string_view key) const {
   return locate(part(table), key);
 }
 
+void Memtable::prefetch(Table table, std::span<const std::string_view> keys) const {
+  const auto& index = part(table).index;
+  std::vector<const Row*> rows;
+  rows.reserve(keys.size());
+  for (const std::string_view key : keys) {
+    const auto found = index.find(Guess{Hash()(key)});
+    if (found == index.end()) continue;
+    rows.push_back(*found);
+    __builtin_prefetch(&rows.back()->key);
+    __builtin_prefetch(&rows.back()->erased);
+  }
+  for (const Row* known : rows) {
+    __builtin_prefetch(known->key.data());
+    __builtin_prefetch(known->value.data());
+  }
+}
+
 void Memtable::link(const Part& part) {
   for (; part.linked < part.rows.size(); ++part.linked) {
     auto& row = const_cast<Row&>(part.rows[part.linked]);

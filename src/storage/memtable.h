@@ -51,7 +51,8 @@ class Memtable {
   // drop a large one in one piece would take long.
   bool dismantle(std::size_t rows);
 
-  [[nodiscard]] const Row* find(Table table, std::string_view key) const;  // null: no change of this key
+  [[nodiscard]] const Row* find(Table table, std::string_view key) const;    // null: no change of this key
+  void prefetch(Table table, std::span<const std::string_view> keys) const;  // what a put of each will touch
   [[nodiscard]] const Ordered& ordered(Table table) const;
   void append_rows(Table table, std::vector<const Row*>& out) const;                 // in no order
   [[nodiscard]] bool ascending(Table table) const { return part(table).ascending; }  // rows came in key order
@@ -60,15 +61,21 @@ class Memtable {
   [[nodiscard]] std::size_t bytes() const { return bytes_; }  // of memory, an estimate
 
  private:
+  // Stands for a key in a lookup that must not wait for a row: it equals the first candidate.
+  struct Guess {
+    std::size_t hash;
+  };
   struct Hash {
     using is_transparent = void;
     std::size_t operator()(std::string_view key) const;
+    std::size_t operator()(Guess guess) const { return guess.hash; }
     std::size_t operator()(const Row* row) const { return (*this)(row->key); }
   };
   struct Equal {
     using is_transparent = void;
     bool operator()(const Row* a, const Row* b) const { return a->key == b->key; }
     bool operator()(std::string_view a, const Row* b) const { return a == b->key; }
+    bool operator()(Guess /*guess*/, const Row* /*row*/) const { return true; }
     bool operator()(const Row* a, std::string_view b) const { return a->key == b; }
   };
   struct Part {                         // the rows of one table

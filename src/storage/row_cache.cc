@@ -141,6 +141,7 @@ class CachedEngine final : public Engine {
 
   // Short loops whose steps do not depend on each other: the processor overlaps their waits.
   void prefetch(Table table, std::span<const std::string_view> keys) const override {
+    engine_->prefetch(table, keys);
     constexpr std::size_t group = 64;
     std::array<std::uint64_t, group> hashes{};
     std::array<CachedRow*, group> rows{};
