@@ -21,6 +21,11 @@ quorate_unity(quorate ${program})
 quorate_seldom_runs(quorate)
 target_compile_definitions(quorate PRIVATE QUORATE_VERSION="${PROJECT_VERSION}")
 target_link_libraries(quorate PRIVATE quorate_verbs quorate_server boost_json CLI11::CLI11 fmt::fmt)
+# The linker keeps the first copy of each inline function. These optimised copies must come before those of code that
+# seldom runs.
+foreach(hot etcd_model znode_model replica storage etcd_api http runtime net client)
+  target_link_options(quorate PRIVATE "SHELL:-Wl,--whole-archive \"$<TARGET_FILE:quorate_${hot}>\" -Wl,--no-whole-archive")
+endforeach()
 # `quorate sim` becomes this program, which stands beside the binary.
 add_executable(quorate-sim simulator_main.cc described.cc help.cc)
 quorate_unity(quorate-sim simulator_main.cc)
