@@ -79,6 +79,8 @@ void Zab::on(Context& c, NodeId from, const Ack& m) {
     l->inflight.clear();
     l->next = m.index.next();
   }
+  // Proposals that were taken for lost may have arrived after all.
+  if (l->flow == Learner::Flow::stream) l->next = std::max(l->next, l->match.next());
   if (!l->current && l->match >= initial_) send(c, from, NewLeader{epoch_, {epoch_, initial_}});
   advance(c);
   if (transfer_) go_on_with_transfer(c);
