@@ -79,8 +79,8 @@ void Changes::ask(Env& env, std::uint64_t id) {
                                         : runner_.ask(env, id, rl::TransferLeadership{id, change.to});
     answered(id, refused ? std::optional(refused->reason) : std::nullopt);
   } else if (change.members) {
-    common_.send(common_.leader,
-                 ForwardReconfigure{id, *change.members, common_.config.incarnation, change.base, unchecked});
+    common_.send(common_.leader, ForwardReconfigure{id, *change.members, common_.config.incarnation,
+                                                    change.base, unchecked, !change.in_doubt});
   } else {
     common_.send(common_.leader, ForwardTransfer{id, change.to, common_.config.incarnation});
   }
@@ -198,6 +198,9 @@ void Changes::on_frame(Env& env, NodeId from, ForwardReconfigure&& frame) {
   // counts.
   const auto same = [&](const auto& asked) { return asked.second == asker; };
   if (std::ranges::any_of(reconfigurations_of_others_, same)) return answer(asker, std::nullopt);
+  for (const auto& [earlier, reason] : refusals_) {
+    if (frame.final && earlier == asker) return answer(asker, reason);
+  }
   const std::uint64_t local = common_.new_id();
   reconfigurations_of_others_.emplace(local, asker);  // first: what changes nothing is in force at once
   const auto refused =
@@ -216,6 +219,10 @@ void Changes::on_frame(Env& env, NodeId from, const ForwardTransfer& frame) {
 }
 
 void Changes::answer(const Asker& asker, std::optional<rl::Refusal> refusal, bool ended) {
+  if (refusal && final_failure({}, *refusal, ended)) {
+    refusals_.emplace_back(asker, *refusal);
+    if (refusals_.size() > most_changes) refusals_.pop_front();
+  }
   common_.send(asker.node,
                ForwardAnswer{asker.id, !refusal, static_cast<std::uint8_t>(refusal.value_or(rl::Refusal())),
                              common_.leader, asker.incarnation, ended});

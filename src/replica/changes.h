@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <vector>
@@ -80,6 +81,8 @@ class Changes {
   // Of other nodes, accepted here, by the protocol's id.
   std::map<std::uint64_t, Asker> transfers_of_others_;
   std::map<std::uint64_t, Asker> reconfigurations_of_others_;
+  // The latest refusals for good. A late copy of such a request must not succeed.
+  std::deque<std::pair<Asker, replicated_log::Refusal>> refusals_;
 };
 
 }  // namespace quorate::replica

@@ -62,6 +62,7 @@ struct ForwardReconfigure {
   std::uint64_t incarnation = 0;  // of the asking node, whose ids begin anew with each
   std::vector<Member> base = {};  // whom they were chosen to replace; empty: whoever there is
   bool unchecked = false;         // though too few of the new voters may answer
+  bool final = false;             // the asker takes a refusal to mean that the change never happens
 };
 struct ForwardTransfer {
   std::uint64_t id = 0;
@@ -155,7 +156,7 @@ using Frame = std::variant<ProtocolFrame, Forward, ForwardRefused, ForwardReconf
 BOOST_DESCRIBE_STRUCT(ProtocolFrame, (), (message, generation))
 BOOST_DESCRIBE_STRUCT(Forward, (), (commands, succession))
 BOOST_DESCRIBE_STRUCT(ForwardRefused, (), (ids, leader, busy))
-BOOST_DESCRIBE_STRUCT(ForwardReconfigure, (), (id, members, incarnation, base, unchecked))
+BOOST_DESCRIBE_STRUCT(ForwardReconfigure, (), (id, members, incarnation, base, unchecked, final))
 BOOST_DESCRIBE_STRUCT(ForwardTransfer, (), (id, to, incarnation))
 BOOST_DESCRIBE_STRUCT(ForwardAnswer, (), (id, accepted, refusal, leader, incarnation, ended))
 BOOST_DESCRIBE_STRUCT(SnapshotRow, (), (table, key, value))
