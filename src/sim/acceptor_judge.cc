@@ -40,6 +40,7 @@ AcceptorJudge::Found AcceptorJudge::wrote(NodeId node, Ticket ticket, const std:
       if (!append->entries.empty()) state.logged = std::max(state.logged, append->entries.back().index);
     } else if (const auto* cut = std::get_if<SnapshotTaken>(&write)) {
       state.logged = std::max(state.logged, cut->meta.index);
+      state.cut = std::max(state.cut, cut->meta.index);
     }
   }
   witness::Pledges pledges;
@@ -69,7 +70,8 @@ AcceptorJudge::Found AcceptorJudge::judge(NodeId node, const Node& state, const 
   const auto held = value_in(state.written, again->slot);
   const Bounds bounds = bounds_in(state.written, again->slot);
   if (!held || (bounds.accepted.empty() && !bounds.learnt)) return std::nullopt;
-  return judge_acceptance(node, state, again->slot, again->ballot, *held, bounds.learnt);
+  return judge_acceptance(node, state, again->slot, again->ballot, *held,
+                          bounds.learnt || again->slot <= state.cut);
 }
 
 // What it accepted before, it may write once more.

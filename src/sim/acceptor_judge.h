@@ -57,6 +57,7 @@ class AcceptorJudge {
     BySlot written;  // kept for good: what was under way when a slot was closed may still leave
     BySlot durable;
     Index logged;  // the end of its log, or of the state in front of it
+    Index cut;     // a snapshot stands for the slots up to here
   };
   static void bind(NodeId node, const witness::Pledge& pledge, BySlot& bounds);
   static void accept(Index slot, Ballot ballot, BySlot& bounds);
