@@ -151,6 +151,8 @@ class Probe final : public replicated_log::Protocol {
   void asked_by(NodeId from, const witness::Read& read) {
     auto& known = of_others_[from];
     if (std::ranges::find(known, read.id, &ReadJudge::Asked::id) != known.end()) return;
+    constexpr std::size_t remembered = 64;  // also after the answer: a late copy is no new request
+    if (known.size() == remembered) known.erase(known.begin());
     known.push_back({read.id, read.mode, now_, leads_, checks_->latest_epoch(), checks_->fresh_from()});
   }
   void answers(NodeId to, const witness::Read& read) {
@@ -158,7 +160,6 @@ class Probe final : public replicated_log::Protocol {
     const auto at = std::ranges::find(known, read.id, &ReadJudge::Asked::id);
     if (at == known.end()) return;
     if (!read.index.none()) judge(*at, read.index);
-    known.erase(known.begin(), std::next(at));
   }
 
   NodeId node_;
