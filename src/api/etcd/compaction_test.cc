@@ -5,7 +5,7 @@
 namespace quorate::api::etcd {
 namespace {
 
-using testing::Optional;
+using ::testing::Optional;
 
 Instant at(Duration time) { return Instant(time); }
 
