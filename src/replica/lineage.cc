@@ -130,6 +130,8 @@ std::unique_ptr<Lineage::Protocol> Lineage::begin(Generation next, const Snapsho
   begins_open_ = !durable;
   offset_ = ticket_;
   for (const auto& key : std::exchange(records_, {})) add(PutRecord{key, {}});
+  // This process may not have seen which changes up to `found_` took effect. No start may replay them.
+  if (!durable && found_.index > cut_ && !found_.membership.members.empty()) add(SnapshotTaken{found_});
   std::erase_if(rest, [&](const Entry& entry) { return entry.index <= cut_; });
   if (!rest.empty()) {
     add(TruncateFrom{rest.front().index});

@@ -64,6 +64,10 @@ class Lineage {
   }
   // The state is durable up to here.
   void flushed(Index upto);
+  void found_state(const SnapshotMeta& state) {  // at a start
+    found_ = state;
+    flushed(state.index);
+  }
 
   // A Persist of the protocol, as the host is to have it.
   void pass(Persist& persist);
@@ -101,6 +105,7 @@ class Lineage {
   Index last_;
   Index cut_;
   Membership first_;
+  SnapshotMeta found_;        // the state at the start
   std::set<Index> changes_;   // committed membership entries behind the cut
   std::uint64_t offset_ = 0;  // the last ticket of earlier generations
   std::uint64_t ticket_ = 0;  // the host's last

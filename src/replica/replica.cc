@@ -70,7 +70,7 @@ Replica::Replica(Config config, Host& host, Recovered recovered, storage::Engine
     runner_.replace(lineage.adopt(recovered, reached, state));
   } else {
     runner_.replace(lineage.resume(std::move(recovered), *std::move(recorded)));
-    lineage.flushed(state.index);
+    lineage.found_state(state);
   }
   if (runner_.protocol() == nullptr) fault_ = no_such_protocol();
 }

@@ -89,6 +89,22 @@ TEST_F(SuccessionRace, AVoidChangeStaysVoidAfterARestart) {
   EXPECT_THAT(at(0).departed(), ElementsAre(NodeId(4))) << "only the old protocol knew the first members";
 }
 
+TEST_F(SuccessionRace, AChangeFromBeforeARestartIsNotTakenForVoid) {
+  commit(0, {change(1, voters(5))});
+  ASSERT_TRUE(at(0).engine().flush());
+  cluster_[0].crash();
+  cluster_.restart(0);
+  commit(0, {end(2)});
+  write(0, AppendEntries{{noop(3)}});
+  cluster_[0].crash();
+  storage::MemoryHome empty;
+  const auto replay = Replica::recover_state(empty, cluster_[0].open_log().value().keyspaces[keyspace]);
+  EXPECT_FALSE(replay) << "nothing says whether entry 1 took effect, so a lost state must come from a member";
+  cluster_.restart(0);
+  EXPECT_EQ(at(0).applied(), Index(2));
+  EXPECT_EQ(State::read_applied(at(0).engine()).membership, voters(5));
+}
+
 TEST_F(SuccessionRace, ANodeThatLostItsStateTakesNoMemberForRemoved) {
   emit(0, rl::MembershipChanged{voters(5), Index(), true});
   commit(0, {change(1, voters(4)), change(2, voters(5))});

@@ -33,6 +33,9 @@ class Machine final : public Host {
     staged_.reset();
     flushing_.reset();
   }
+  [[nodiscard]] auto open_log() {  // while it is down
+    return storage::Wal::open(disk_, {.segment_bytes = 1U << 20U, .cluster = ClusterId(1), .node = id_});
+  }
   void pass(Instant now);
   void pump() { replica->pump(env); }
   [[nodiscard]] std::string text() { return replica->model().query({}).str(); }
@@ -171,7 +174,7 @@ class Replicas {
 };
 
 inline void Machine::start() {
-  auto opened = storage::Wal::open(disk_, {.segment_bytes = 1U << 20U, .cluster = ClusterId(1), .node = id_});
+  auto opened = open_log();
   ASSERT_TRUE(opened) << opened.error().what;
   log_ = std::move(opened->wal);
   Recovered recovered = std::move(opened->keyspaces[keyspace]);
