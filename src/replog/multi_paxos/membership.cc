@@ -44,13 +44,14 @@ void MultiPaxos::ask(Context& c, replicated_log::Reconfigure& request) {
 
 // The host sees to it that a majority of the future voters answers. With a small `accept_quorum` phase 1
 // needs more, and without them nothing is decided any more, not even the undoing of this change.
+// A promise outlives its giver, so dead voters can still be removed.
 bool MultiPaxos::could_prepare(const Membership& next, Instant now) const {
   const auto voters = next.voters();
   const std::size_t needed = Quorums::of(voters.size(), options_.accept_quorum, smallest_quorum_).phase1;
   if (needed == quorum::majority(voters.size()) || voters == voters_) return true;
   const auto answering = std::ranges::count_if(voters, [&](NodeId id) {
     const Peer* peer = find(id);
-    return id == settings_.self ||
+    return id == settings_.self || promisers_.contains(id) ||
            (peer != nullptr && !peer->executed.none() && peer->heard + settings_.election_timeout >= now);
   });
   return std::cmp_greater_equal(answering, needed);

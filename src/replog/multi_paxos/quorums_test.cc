@@ -61,6 +61,24 @@ TEST(MultiPaxosQuorums, AVoterWhosePromiseIsNeededMustAnswerFirst) {
   EXPECT_EQ(world.nodes[leader].refused.size(), 1U);
 }
 
+TEST(MultiPaxosQuorums, VotersThatDiedAfterTheirPromiseAreRemovedOneByOne) {
+  World world(1, {}, test::membership_of({1, 2, 3, 4, 5}), 4096, {.accept_quorum = 1});
+  const NodeId leader = world.lead();
+  auto members = test::membership_of({1, 2, 3, 4, 5}).members;
+  std::swap(members.front(), members.at(leader.value - 1));
+  world.cluster.run_for(1s);
+  world.cluster.crash(members[3].id);
+  world.cluster.crash(members[4].id);
+  world.cluster.run_for(5s);
+  while (members.size() > 3) {
+    members.pop_back();
+    world.cluster.ask(leader, rl::Reconfigure{++world.request, members, {}});
+    world.cluster.run_for(5s);
+    EXPECT_EQ(world.in_force(leader).size(), members.size());
+  }
+  EXPECT_TRUE(world.nodes[leader].refused.empty());
+}
+
 TEST(MultiPaxosQuorums, EachStartMayHaveAnotherSetting) {
   for (std::uint64_t seed = 0; seed < 200 && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
