@@ -159,7 +159,8 @@ class Probe final : public replicated_log::Protocol {
     auto& known = of_others_[to];
     const auto at = std::ranges::find(known, read.id, &ReadJudge::Asked::id);
     if (at == known.end()) return;
-    if (!read.index.none()) judge(*at, read.index);
+    if (!read.index.none()) return judge(*at, read.index);
+    known.erase(at);  // refused: the next copy is judged by its own arrival
   }
 
   NodeId node_;
