@@ -41,7 +41,8 @@ class Heading {
 
 void define_runs(CLI::App& app, Arguments& a) {
   Heading runs(app, "Options");
-  runs.value("--protocol", a.protocol, "NAME", "raft or paxos")->capture_default_str();
+  runs.value("--protocol", a.protocol, "NAME", "one of those that quorate version lists")
+      ->capture_default_str();
   runs.flag("--changes", a.changes, "change the protocol back and forth during each run");
   runs.value("--model", a.options.model, "NAME", "the state machine: register, etcd or znode")
       ->capture_default_str();
@@ -53,8 +54,8 @@ void define_runs(CLI::App& app, Arguments& a) {
   runs.flag("--lasting", a.options.lasting, "each run has a partial partition that lasts");
   runs.flag("--behind", a.options.behind, "each run has a member that was away and catches up under load");
   runs.number("--jobs", a.jobs, 1, 256, "threads");
-  runs.number("--failures", a.most_failures, 1, many, "stop after so many");
-  runs.value("--for", a.seconds, "SECONDS", "stop after this many failures; 0: never")->capture_default_str();
+  runs.number("--failures", a.most_failures, 1, many, "stop after this many failures");
+  runs.value("--for", a.seconds, "SECONDS", "stop after this time; 0: no limit")->capture_default_str();
   runs.flag("--verbose", a.verbose, "a line for each seed");
   runs.flag("--json", a.json, "a JSON object for each seed");
   runs.flag("--twice", a.twice, "run each seed twice and compare");
