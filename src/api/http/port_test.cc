@@ -441,6 +441,8 @@ TEST(Port, DescriptorsAreKeptForOthers) {
 
 // While it can take in nobody, what is open still ends in time: that is what makes room.
 TEST(Port, OutOfDescriptorsTheIdleAreCutOff) {
+  if (std::getenv("QUORATE_SANITIZED") != nullptr)
+    GTEST_SKIP() << "UndefinedBehaviorSanitizer opens a pipe to check a virtual call";
   EchoServer server(quick);
   RawClient idle(server.io, server.port());
   EXPECT_TRUE(idle.until([&] { return server.listener.statistics().connections == 1; }));
