@@ -100,7 +100,7 @@ void MaintenanceService::move_leader(CallPtr call, const Message& message) {
   const NodeId target(request.targetid());
   const quorate::Member* member = now.membership.find(target);
   if (member == nullptr || member->role != Role::voter) return call->finish(fault::bad_leader_transferee);
-  core_.backend().transfer(target, [this, call = std::move(call)](const replica::Outcome<Bytes>& outcome) {
+  core_.backend().transfer(target, [call = std::move(call)](const replica::Outcome<Bytes>& outcome) {
     if (!outcome) return call->finish(status_of(outcome.error()));
     Core::reply(*call, pb::MoveLeaderResponse());  // nor have these
   });
