@@ -49,9 +49,10 @@ bool MultiPaxos::could_prepare(const Membership& next, Instant now) const {
   const auto voters = next.voters();
   const std::size_t needed = Quorums::of(voters.size(), options_.accept_quorum, smallest_quorum_).phase1;
   if (needed == quorum::majority(voters.size()) || voters == voters_) return true;
+  const bool stays = next.votes(settings_.self);  // a successor needs new promises
   const auto answering = std::ranges::count_if(voters, [&](NodeId id) {
     const Peer* peer = find(id);
-    return id == settings_.self || promisers_.contains(id) ||
+    return id == settings_.self || (stays && promisers_.contains(id)) ||
            (peer != nullptr && !peer->executed.none() && peer->heard + settings_.election_timeout >= now);
   });
   return std::cmp_greater_equal(answering, needed);

@@ -79,6 +79,19 @@ TEST(MultiPaxosQuorums, VotersThatDiedAfterTheirPromiseAreRemovedOneByOne) {
   EXPECT_TRUE(world.nodes[leader].refused.empty());
 }
 
+TEST(MultiPaxosQuorums, ALeaderStaysWhileASuccessorWouldNeedADeadVoter) {
+  World world(1, {}, test::membership_of({1, 2, 3, 4, 5}), 4096, {.accept_quorum = 1});
+  const NodeId leader = world.lead();
+  auto others = test::membership_of({1, 2, 3, 4, 5}).members;
+  std::erase_if(others, [&](const Member& member) { return member.id == leader; });
+  world.cluster.crash(others.back().id);
+  world.cluster.run_for(5s);
+  world.cluster.ask(leader, rl::Reconfigure{++world.request, others, {}});
+  world.cluster.run_for(5s);
+  ASSERT_EQ(world.in_force(leader).size(), 5U);
+  EXPECT_EQ(world.nodes[leader].refused.at(0).reason, rl::Refusal::unhealthy);
+}
+
 TEST(MultiPaxosQuorums, EachStartMayHaveAnotherSetting) {
   for (std::uint64_t seed = 0; seed < 200 && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
