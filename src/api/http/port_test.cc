@@ -441,8 +441,12 @@ TEST(Port, DescriptorsAreKeptForOthers) {
 
 // While it can take in nobody, what is open still ends in time: that is what makes room.
 TEST(Port, OutOfDescriptorsTheIdleAreCutOff) {
-  if (std::getenv("QUORATE_SANITIZED") != nullptr)
-    GTEST_SKIP() << "UndefinedBehaviorSanitizer opens a pipe to check a virtual call";
+  // UndefinedBehaviorSanitizer opens a pipe at the first virtual call of each type. So these calls come
+  // first.
+  spdlog::warn("expected: {}", boost::system::error_code(EMFILE, boost::system::system_category()).message());
+  EchoServer rehearsal(quick);
+  EXPECT_TRUE(RawClient(rehearsal.io, rehearsal.port()).until_closed());
+
   EchoServer server(quick);
   RawClient idle(server.io, server.port());
   EXPECT_TRUE(idle.until([&] { return server.listener.statistics().connections == 1; }));
