@@ -42,4 +42,14 @@ bool well_formed(const Membership& membership) {
          !membership.voters().empty() && !members.front().id.none();
 }
 
+std::vector<Configuration> configurations_behind(Index prefix, const Values& told) {
+  auto list = told.configurations;
+  if (list.empty() || told.decided < prefix || list.front().from > prefix.next()) return {};
+  const auto sound = [](const Configuration& c) { return well_formed(c.membership); };
+  if (!std::ranges::is_sorted(list, {}, &Configuration::from) || !std::ranges::all_of(list, sound)) return {};
+  // Later ones come again in their slots.
+  std::erase_if(list, [&](const Configuration& c) { return c.decided_at > prefix; });
+  return list;
+}
+
 }  // namespace quorate::slots

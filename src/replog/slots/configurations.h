@@ -39,4 +39,7 @@ class Configurations {
 // A membership that can be worked with: at least one voter, members sorted, each once, none joint.
 [[nodiscard]] bool well_formed(const Membership& membership);
 
+// Who takes part behind `prefix`, by a peer's message. Empty if the message does not tell.
+[[nodiscard]] std::vector<Configuration> configurations_behind(Index prefix, const Values& told);
+
 }  // namespace quorate::slots

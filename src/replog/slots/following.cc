@@ -155,21 +155,18 @@ void SlotLog::on(Env& env, NodeId from, const Heartbeat& m, Out& out) {
 // Who takes part behind the prefix, told by a peer whose prefix is no shorter.
 void SlotLog::adopt(const Values& m, Out& out) {
   const bool blank = next_ == Index(1) && instances_.empty() && decided_.empty();
-  if (m.configurations.empty() || (!awaiting_configurations_ && !blank) || m.decided < decided_prefix())
-    return;
-  const auto sound = [](const Configuration& c) { return well_formed(c.membership); };
-  const auto ascending = std::ranges::is_sorted(m.configurations, {}, &Configuration::from);
-  if (!ascending || !std::ranges::all_of(m.configurations, sound)) return;
-  if (m.configurations.front().from > next_) return;
-  auto list = m.configurations;
-  std::erase_if(
-      list, [&](const Configuration& c) { return c.decided_at >= next_; });  // they come again in their slots
+  if (!awaiting_configurations_ && !blank) return;
+  auto list = configurations_behind(decided_prefix(), m);
   if (list.empty() || (!awaiting_configurations_ && list == configurations_.list())) return;
+  go_by(std::move(list), out);
+  (void)out.persist({configurations_record(decided_prefix())});
+}
+
+void SlotLog::go_by(std::vector<Configuration> list, Out& out) {
   configurations_.reset(std::move(list));
   awaiting_configurations_ = false;
   change_.reset();
   if (const auto* pending = configurations_.pending(next_)) change_ = *pending;
-  (void)out.persist({configurations_record(decided_prefix())});
   tell_membership(out);
 }
 

@@ -9,6 +9,9 @@ namespace {
 
 constexpr const char* incarnation_key = "incarnation";
 constexpr const char* configurations_key = "configurations";
+// This log has no epochs, so the epoch of a snapshot is free to say that its sender names the configurations
+// ahead of it. The first release sends 1, and names them only afterwards.
+constexpr Epoch foretelling{2};
 
 struct ConfigurationsRecord {  // all decided up to `upto` that matter behind it
   Index upto;
@@ -217,7 +220,7 @@ void SlotLog::on(Env&, NodeId from, const CatchUp& m, Out& out) {
     out.send(from, Values{next_, {}, decided_prefix(), configurations_.list()});
     if (sending_snapshot_.contains(from)) return;
     sending_snapshot_[from] = true;
-    return out.emit(replicated_log::SendSnapshot{from, Epoch(1)});
+    return out.emit(replicated_log::SendSnapshot{from, foretelling});
   }
   Values answer{m.from, {}, decided_prefix(), configurations_.list()};
   std::size_t bytes = 0;
@@ -231,7 +234,8 @@ void SlotLog::on(Env&, NodeId from, const CatchUp& m, Out& out) {
 void SlotLog::on(Env&, NodeId from, const Values& m, Out& out) {
   if (m.first.none() || m.values.size() > m.decided.value || m.first.value > m.decided.value + 1) return;
   adopt(m, out);
-  if (m.values.empty() && !m.configurations.empty() && m.decided > foretold_.decided) foretold_ = m;
+  if (m.values.empty() && !m.configurations.empty() && m.decided > foretold_[from].decided)
+    foretold_[from] = m;
   const Index before = next_;
   Index slot = m.first;
   for (const auto& value : m.values) {
@@ -290,6 +294,10 @@ void SlotLog::ask(Env&, const replicated_log::SnapshotReceived& r, Out& out) {
   const Index index = r.meta.index;
   constexpr std::uint64_t max_index = std::uint64_t{1} << 62U;
   if (index < next_ || index.value > max_index || !well_formed(r.meta.membership)) return;
+  // Without the configurations this node would be lost as an acceptor if the sender died now.
+  const auto known = configurations_behind(index, std::exchange(foretold_[r.from], {}));
+  if (known.empty() && r.epoch == foretelling) return;  // the next heartbeat makes it ask again
+  foretold_.clear();
   flush(out);
   snapshot_ = r.meta;
   next_ = index.next();
@@ -306,6 +314,8 @@ void SlotLog::ask(Env&, const replicated_log::SnapshotReceived& r, Out& out) {
            out);
   }
   auto writes = instances_.erase_upto(index, out);
+  if (!known.empty())
+    writes.emplace_back(PutRecord{configurations_key, codec::encode(ConfigurationsRecord{index, known})});
   writes.emplace_back(SnapshotTaken{r.meta});
   restored_ = out.persist(std::move(writes));
   // Who takes part behind the snapshot depends on memberships decided within the last window in front of it,
@@ -314,7 +324,7 @@ void SlotLog::ask(Env&, const replicated_log::SnapshotReceived& r, Out& out) {
   change_.reset();
   configurations_.reset({{Index(), Index(1), r.meta.membership}});
   out.emit(replicated_log::Restore{r.meta}, restored_);
-  adopt(foretold_, out);
+  if (!known.empty()) go_by(known, out);
   collect(out);
   if (!r.from.none() && r.from != self_) out.send(r.from, CatchUp{next_}, restored_);
 }

@@ -132,6 +132,7 @@ class SlotLog {
   void heartbeat(Env& env, Out& out);
   [[nodiscard]] Heartbeat own_heartbeat(Env& env) const;
   void adopt(const Values& m, Out& out);
+  void go_by(std::vector<Configuration> list, Out& out);
   void tell_membership(Out& out);
   void to_learners(const std::vector<Decided>& decided, Out& out);
   [[nodiscard]] std::vector<NodeId> audience() const;
@@ -161,7 +162,7 @@ class SlotLog {
   std::vector<Decided> fresh_;            // decided in this step, to be persisted and told
   std::vector<Write> erasures_;           // with them
   Ticket restored_;                       // what follows a Restore must not overtake it
-  Values foretold_;                       // the configurations that came ahead of a snapshot
+  std::map<NodeId, Values> foretold_;     // the configurations that came ahead of each peer's snapshot
   bool awaiting_configurations_ = false;  // nobody told yet who takes part behind the prefix
   std::optional<Configuration> change_;   // decided, not yet in force
   std::map<NodeId, bool> sending_snapshot_;

@@ -48,11 +48,68 @@ TEST(Snapshots, WithinAChangeOfMembership) {
   }
 }
 
+// Nodes 1 and 2 accept values. Only node 1 learns that they are chosen, and it cuts its log behind them.
+void leave_the_others_behind(World& world) {
+  lead(world);
+  world.cluster.crash(n3);
+  world.cluster.drop = [](NodeId, NodeId to, const Bytes& m) {
+    return is<Values>(m) || (to == n2 && (tells_decision(m) || is<Heartbeat>(m)));
+  };
+  world.propose(n1, "chosen");
+  const Index before = world.nodes[n1].applied;
+  ASSERT_TRUE(world.cluster.run_until([&] { return world.nodes[n1].applied > before; }, 1s));
+  world.cluster.crash(n2);
+  world.snapshot(n1);
+  world.cluster.run_for(50ms);
+}
+
+TEST(Snapshots, AMajorityGoesOnIfTheSenderDiesBeforeItNamesTheMembers) {
+  auto world = three(4, 0);
+  leave_the_others_behind(world);
+  world.cluster.start(n3);
+  ASSERT_TRUE(world.cluster.run_until([&] { return world.snapshots > 0; }, 5s));
+  world.cluster.run_for(50ms);
+  world.cluster.crash(n1);
+  world.cluster.drop = {};
+  world.cluster.start(n2);
+  world.cluster.run_for(10s);
+  EXPECT_THAT(world.nodes[n2].state, ::testing::Contains("chosen"));
+  EXPECT_EQ(world.nodes[n3].state, world.nodes[n2].state);
+}
+
+TEST(Snapshots, AMajorityGoesOnIfBothEndsDieAsTheSnapshotGetsDurable) {
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    World world(seed, {}, membership_of({1, 2, 3}), 4, 0);
+    leave_the_others_behind(world);
+    world.cluster.drop = {};
+    world.cluster.start(n3);
+    ASSERT_TRUE(world.cluster.run_until([&] { return world.cluster.disk(n3).snapshot.has_value(); }, 5s));
+    for (const NodeId id : {n1, n3}) world.cluster.crash(id);
+    world.cluster.run_for(1s);
+    for (const NodeId id : {n2, n3}) world.cluster.start(id);
+    world.cluster.run_for(10s);
+    ASSERT_THAT(world.nodes[n2].state, ::testing::Contains("chosen")) << "seed " << seed;
+  }
+}
+
+TEST(Snapshots, LaterMembersFromAnotherPeerDoNotSpoilOne) {
+  auto world = three(4, 0);
+  leave_the_others_behind(world);
+  world.cluster.drop = {};
+  world.cluster.start(n3);
+  ASSERT_TRUE(world.cluster.run_until([&] { return world.snapshots > 0; }, 5s));
+  const Values later{Index(901), {}, Index(900), {{Index(146), Index(150), membership_of({2, 3})}}};
+  world.cluster.inject(n2, n3, codec::encode(Message(later)));
+  ASSERT_TRUE(world.cluster.run_until([&] { return !world.nodes[n3].state.empty(); }, 5s));
+  EXPECT_EQ(world.snapshots, 1);
+}
+
 // All members are replaced, and all the new ones begin with a snapshot: only the one that leaves can tell
 // them who takes part behind it, and its first answers are lost.
 TEST(Snapshots, OfAMemberThatLeaves) {
   World world(1, {}, membership_of({1}), 4, 0);
   world.joiner = {n2, n3};
+  world.snapshot_epoch = Epoch(1);  // as the first release sends it
   world.start();
   world.cluster.start(n2);
   world.cluster.start(n3);

@@ -108,7 +108,7 @@ struct LogWorld {
   void on(NodeId id, const rl::MembershipChanged& e) { nodes[id].told.push_back(e); }
   void on(NodeId id, const rl::SendSnapshot& e) {
     auto& node = nodes[id];
-    const rl::SnapshotReceived received{id, e.epoch, meta(node)};
+    const rl::SnapshotReceived received{id, snapshot_epoch.value_or(e.epoch), meta(node)};
     ++snapshots;
     cluster.at(5ms, [this, id, received, to = e.to] {
       if (cluster.alive(to)) cluster.ask(to, received);
@@ -201,6 +201,7 @@ struct LogWorld {
   std::set<std::string> executed;
   std::uint64_t request = 0;
   int snapshots = 0;
+  std::optional<Epoch> snapshot_epoch;  // replaces the sender's
   LogCluster cluster;
 };
 
