@@ -53,10 +53,10 @@ int barrier(std::vector<std::string> args) {
   quorate barrier wait migration && ./start.sh     on any number of machines: returns when it is released
   quorate barrier release migration)");
   std::string name;
-  for (const auto& [verb, help, run] :
+  for (const auto& [verb, help, action] :
        {std::tuple("hold", "Hold the barrier.", &hold), std::tuple("wait", "Wait for the release.", &wait),
         std::tuple("release", "Release the barrier.", &release)}) {
-    command.sub(verb, help, [&command, &name, run = run] { return run(command, name); })
+    command.sub(verb, help, [&command, &name, run = action] { return run(command, name); })
         .add_option("name", name, "the barrier, which is a key")
         ->required();
   }

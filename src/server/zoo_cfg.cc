@@ -309,8 +309,9 @@ class ZooCfg {
 
 bool is_zoo_cfg(const std::string& text) {
   const auto all = parse_properties(text);
-  const bool tables = std::ranges::any_of(all, [](const auto& each) { return each.first.starts_with('['); });
-  return !tables && std::ranges::any_of(all, [](const auto& each) {
+  const bool toml_like =
+      std::ranges::any_of(all, [](const auto& each) { return each.first.starts_with('['); });
+  return !toml_like && std::ranges::any_of(all, [](const auto& each) {
     return each.first == "dataDir" || each.first == "clientPort" || each.first == "tickTime" ||
            each.first.starts_with(server_prefix);
   });

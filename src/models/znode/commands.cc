@@ -44,7 +44,7 @@ Error Implementation::check_session(std::int64_t session, Attachment attachment)
   return found->attachment == attachment ? Error::ok : Error::session_moved;
 }
 
-Tree Implementation::begin(const storage::Reader& state, std::int64_t time) {
+Tree Implementation::tree_at(const storage::Reader& state, std::int64_t time) {
   changes_.clear();
   return {
       state, quotas_, hub_.connections() == 0 ? nullptr : &changes_, {state_.zxid, time, state_.log_time}};
@@ -68,7 +68,7 @@ Implementation::Answered Implementation::execute(const Request& request, storage
     return {};
   }
   const Requester who{request.session, request.identities, request.enforce_quota};
-  Tree tree = begin(txn, request.time);
+  Tree tree = tree_at(txn, request.time);
   Answered answered;
   if (type == OpCode::multi) {
     answered.error = carry_out_multi(request.body.view(), who, tree, answered.body);
@@ -131,7 +131,7 @@ Implementation::Answered Implementation::execute(const Configure& configure, sto
   if (!node) return {};
   if (node->version == -1 && servers_of(node->data.value_or(Bytes()).view()) == configure.servers) return {};
   ++state_.zxid;
-  Tree tree = begin(txn, configure.time);
+  Tree tree = tree_at(txn, configure.time);
   set_servers(configure.servers, tree);
   save(tree, txn);
   return {};
@@ -145,7 +145,7 @@ void Implementation::forget_nodes(storage::Transaction& txn) {
 
 void Implementation::end_session(std::int64_t session, std::int64_t time, storage::Transaction& txn) {
   std::vector<std::string> paths = ephemerals(session);
-  Tree tree = begin(txn, time);
+  Tree tree = tree_at(txn, time);
   for (const std::string& path : paths) tree.remove(path);
   save(tree, txn);
   sessions_.remove(session, state_, txn);
@@ -163,7 +163,7 @@ void Implementation::remove_due(storage::Transaction& txn) {
   }
   for (const std::string& path : paths) {
     ++state_.zxid;
-    Tree tree = begin(txn, 0);
+    Tree tree = tree_at(txn, 0);
     tree.remove(path);
     save(tree, txn);
   }

@@ -65,7 +65,7 @@ class Implementation final : public ZnodeModel {
   Answered execute(const Tick& tick, storage::Transaction& txn);
   Answered execute(const Configure& configure, storage::Transaction& txn);
   [[nodiscard]] Error check_session(std::int64_t session, Attachment attachment) const;
-  [[nodiscard]] Tree begin(const storage::Reader& state, std::int64_t time);
+  [[nodiscard]] Tree tree_at(const storage::Reader& state, std::int64_t time);
   void save(Tree& tree, storage::Transaction& txn);
   void end_session(std::int64_t session, std::int64_t time, storage::Transaction& txn);
   void remove_due(storage::Transaction& txn);
