@@ -1,9 +1,10 @@
 // What ballots may carry (Paxos Made Simple §2.2), judged from what acceptors accept, before any two nodes
 // execute different values: one ballot carries one value (P2a's proposals are numbered uniquely); a value is
-// executed only if a majority of the slot's acceptors had accepted it durably, under one and the same ballot;
+// executed only if a quorum of the slot's acceptors had accepted it durably, under one and the same ballot;
 // and from that ballot on every proposal carries it (P2b).
 #pragma once
 
+#include <bit>
 #include <map>
 #include <optional>
 #include <string>
@@ -12,6 +13,7 @@
 
 #include "check/electorate.h"
 #include "check/fingerprint.h"
+#include "check/quorum_rule.h"
 #include "core/ids.h"
 #include "core/witness.h"
 
@@ -44,15 +46,19 @@ class OneValue {
   // The slot is executed somewhere, with this value (none: one that the log does not tell), and these were
   // its acceptors.
   [[nodiscard]] std::optional<std::string> chosen(Index slot, std::optional<Fingerprint> value,
-                                                  const Membership& acceptors) {
+                                                  const Membership& acceptors, QuorumRule rule = {}) {
     Slot& state = slots_[slot];
     for (const auto& [ballot, proposal] : state.proposals) {
       if (value && *value != proposal.value) continue;
-      if (!is_quorum(acceptors, proposal.acceptors)) continue;
+      const bool few_will_do =
+          rule.flexible() &&
+          std::cmp_greater_equal(std::popcount(voters(acceptors) & proposal.acceptors), rule.write);
+      if (!few_will_do && !is_quorum(acceptors, proposal.acceptors)) continue;
       state.chosen = ballot;
       return judge(slot, state);
     }
-    return "slot " + to_string(slot) + " is executed with a value that no majority accepted under one ballot";
+    return "slot " + to_string(slot) + " is executed with a value that no " +
+           (rule.flexible() ? "quorum" : "majority") + " accepted under one ballot";
   }
 
  private:

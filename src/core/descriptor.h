@@ -49,6 +49,8 @@ struct Descriptor {
   // release did not have it.
   bool (*wrote)(const std::map<RecordKey, Bytes>& records) = nullptr;
   byzantine_log::Factory make_byzantine = {};  // in the place of `make`, where members may lie
+  // So many voters commit a write, and an election must meet every such set. 0: majorities do both.
+  std::size_t write_quorum = 0;
 };
 
 }  // namespace quorate

@@ -136,6 +136,7 @@ std::expected<Descriptor, std::string> with_options(Descriptor protocol,
                              "\"; there is only accept_quorum, of multi_paxos");
     }
     protocol.make = std::bind_front(multi_paxos::make_with, multi_paxos::Options{.accept_quorum = value});
+    protocol.write_quorum = value;
   }
   return protocol;
 }

@@ -178,7 +178,7 @@ AcceptorJudge::Found AcceptorJudge::committed(const Entry& entry) {
   // A no-op may stand for a change of members that was void.
   const bool told = entry.kind != EntryKind::noop;
   return one_value(values_.chosen(entry.index, told ? std::optional(check::fingerprint(entry)) : std::nullopt,
-                                  acceptors_.front().membership));
+                                  acceptors_.front().membership, rule_));
 }
 
 }  // namespace quorate::sim

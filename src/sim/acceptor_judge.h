@@ -26,7 +26,8 @@ class AcceptorJudge {
   };
   using Found = std::optional<Finding>;
 
-  explicit AcceptorJudge(const Witness& witness) : witness_(&witness) {}
+  explicit AcceptorJudge(const Witness& witness, check::QuorumRule rule = {})
+      : witness_(&witness), rule_(rule) {}
 
   void started(NodeId node, const Recovered& recovered, const Membership& initial);
   // It accepts nothing below what it promised, and is bound by both until its own log holds the slot: whoever
@@ -71,6 +72,7 @@ class AcceptorJudge {
                                        check::Fingerprint value, bool learnt);
 
   const Witness* witness_;
+  check::QuorumRule rule_;
   check::OneValue values_;
   std::map<NodeId, Node> nodes_;
   struct InForce {

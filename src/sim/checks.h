@@ -34,8 +34,8 @@ namespace quorate::sim {
 class Checks {
  public:
   // What is judged beside what holds for every log depends on the protocol's nature.
-  Checks(const WorkloadModel& model, const Witness& witness)
-      : model_(&model), witness_(&witness), acceptors_(witness) {}
+  Checks(const WorkloadModel& model, const Witness& witness, check::QuorumRule rule = {})
+      : model_(&model), witness_(&witness), acceptors_(witness, rule) {}
 
   void fail(std::string property, std::string what) {
     if (!failure_) failure_ = {std::move(property), std::move(what)};

@@ -4,14 +4,13 @@
 
 #include <fmt/format.h>
 
-#include "quorum/quorum.h"
 #include "sim/draw.h"
 
 namespace quorate::sim {
 
 namespace {
 
-constexpr Duration lasts = 3s;
+constexpr Duration parted_for = 3s;
 constexpr Duration half = 1500ms;
 constexpr Duration load_pause = 30ms;  // between two writes asked of each voter
 // Without a commit, and leaders that may come in the second half: measured, docs/reliability.md.
@@ -42,7 +41,7 @@ LastingPartition::LastingPartition(Stage& stage, Clients& clients, Rng rng, std:
       leader_(&leader),
       shape_(static_cast<Shape>(rng_.below(5))) {
   const std::size_t gone = shape_ == Shape::constrained_election ? 1 : 0;
-  possible_ = of_ > 2 && voters_.size() - gone >= quorum::majority(of_);
+  possible_ = of_ > 2 && voters_.size() - gone >= stage_->options.quorums().to_elect(of_);
   if (!possible_) return;
   for (Node* node : voters_) clients.load(*node, load_pause);
   // The hub may lead already, but where the leader goes.
@@ -75,7 +74,7 @@ bool LastingPartition::go_on() {
     case Shape::one_way:
     case Shape::flapping: break_some(); break;
   }
-  begin(Part::parted, lasts);
+  begin(Part::parted, parted_for);
   return quorum_connected() || (mend(), false);
 }
 
@@ -137,7 +136,7 @@ void LastingPartition::make_chain() {
 void LastingPartition::break_some() {
   for (std::size_t i = voters_.size(); i > 1; --i) std::swap(voters_[i - 1], voters_[rng_.below(i)]);
   std::ranges::partition(voters_, [&](const Node* node) { return node == hub_; });
-  const std::size_t kept = quorum::majority(of_);
+  const std::size_t kept = stage_->options.quorums().to_elect(of_);
   const double share = 0.3 + 0.7 * rng_.unit();
   for (std::size_t i = 0; i < voters_.size(); ++i) {
     for (std::size_t j = 0; j < voters_.size(); ++j) {
@@ -170,7 +169,7 @@ bool LastingPartition::quorum_connected() const {
       return stage_->network.carries(one->slot(), other->slot()) &&
              stage_->network.carries(other->slot(), one->slot());
     });
-    return static_cast<std::size_t>(reached) >= quorum::majority(of_);
+    return static_cast<std::size_t>(reached) >= stage_->options.quorums().to_elect(of_);
   });
 }
 

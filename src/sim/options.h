@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "check/quorum_rule.h"
 #include "core/descriptor.h"
 #include "core/witness.h"
 #include "sim/clock.h"
@@ -46,8 +47,10 @@ struct Options {
   // After healing, something must be committed, and each member must serve a write and a read.
   Duration commit_bound = 1500ms;  // ten election time-outs
   Duration recovery_bound = 3s;
+  std::vector<std::string> protocol_options = {};  // as NAME=VALUE; `protocol` is made with them
 
   [[nodiscard]] const Witness& witness() const { return *protocol.witness; }
+  [[nodiscard]] check::QuorumRule quorums() const { return {protocol.write_quorum}; }
   [[nodiscard]] bool leaders() const { return changes.empty() && witness().nature().epochs; }
   [[nodiscard]] bool copies_logs() const {
     return changes.empty() && witness().nature().order == witness::Order::log;

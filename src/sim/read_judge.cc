@@ -18,9 +18,13 @@ std::optional<std::string> ReadJudge::ready(NodeId node, const Asked& asked, Ind
     return fmt::format("node {} confirms a read as leader of epoch {}, but epoch {} had one before",
                        node.value, asked.leads.value, asked.latest.value);
   const auto& known = confirmed_[node.value - 1];
-  const Micros round = quorum::agreed(membership, micros(now), [&](NodeId id) {
+  const auto heard = [&](NodeId id) {
     return id == node ? micros(now) : id.value <= most_nodes ? known[id.value - 1] : 0;
-  });
+  };
+  const auto voters = membership.voters();
+  const Micros round = rule_.flexible()
+                           ? quorum::agreed_by(rule_.to_write(voters.size()), voters, micros(now), heard)
+                           : quorum::agreed(membership, micros(now), heard);
   if (round >= micros(asked.at)) return std::nullopt;
   if (asked.mode == replicated_log::ReadMode::lease) {
     constexpr std::int64_t million = 1'000'000;

@@ -19,6 +19,7 @@
 #include <string>
 #include <vector>
 
+#include "check/quorum_rule.h"
 #include "core/membership.h"
 #include "core/replicated_log.h"
 #include "sim/network.h"
@@ -28,6 +29,8 @@ namespace quorate::sim {
 class ReadJudge {
  public:
   using Stamp = std::uint64_t;
+
+  explicit ReadJudge(check::QuorumRule rule = {}) : rule_(rule) {}
 
   // A node sends a frame, at this time of its own clock.
   [[nodiscard]] Stamp stamp(std::uint32_t from, std::uint32_t to, Instant local) const {
@@ -60,6 +63,7 @@ class ReadJudge {
   }
   using Matrix = std::array<std::array<Micros, most_nodes>, most_nodes>;
 
+  check::QuorumRule rule_;
   Matrix heard_{};      // [a][b]: a heard what b sent then, by the clock of b
   Matrix confirmed_{};  // [a][b]: a was told by b that b heard what a sent then, by the clock of a
 };

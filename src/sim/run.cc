@@ -140,6 +140,7 @@ Options shrink(const Options& options, std::uint64_t seed, unsigned tries) {
 std::string reproduce(const Options& options, std::uint64_t seed) {
   const Options usual;
   std::string line = fmt::format("quorate sim --protocol {} --seeds {}", options.protocol.name, seed);
+  for (const auto& option : options.protocol_options) line += " --option " + option;
   if (options.model != usual.model) line += " --model " + options.model;
   if (options.nodes != usual.nodes) line += fmt::format(" --nodes {}", options.nodes);
   if (options.keys != usual.keys) line += fmt::format(" --keys {}", options.keys);

@@ -6,8 +6,10 @@
 
 #include <gtest/gtest.h>
 
+#include "registry/options.h"
 #include "registry/registry.h"
 #include "sim/register_model.h"
+#include "sim/sim_command.h"
 
 namespace quorate::sim {
 namespace {
@@ -37,6 +39,33 @@ TEST_P(EveryProtocol, SurvivesSomeSeedsWithAllFaults) {
     return result.ok;
   });
   EXPECT_GE(of_three, 24) << "runs with three kinds of faults or more in effect at once";
+}
+
+TEST(FlexibleQuorums, SurviveSomeSeedsWithAllFaults) {
+  // Seeds 34 and 51 fail if only the judges get the option, and the nodes do not.
+  for (const char* option : {"accept_quorum=1", "accept_quorum=2"})
+    EXPECT_EQ(sim_main({"--protocol", "multi_paxos", "--option", option, "--seeds", "1..70"}), 0) << option;
+}
+
+TEST(FlexibleQuorums, AreFoundByJudgesThatExpectMajorities) {
+  Options options = options_for("multi_paxos");
+  options.protocol = registry::with_options(options.protocol, {{"accept_quorum", 2}}).value();
+  options.protocol_options = {"accept_quorum=2"};
+  options.protocol.write_quorum = 0;
+  options.nodes = 5;
+  run_seeds(options, 1, 20, 2, [](const Result& result) {  // a read comes before the first write
+    EXPECT_TRUE(result.failure.contains("confirms a read by a quorum"))
+        << result.seed << ": " << result.failure;
+    return true;
+  });
+  EXPECT_TRUE(reproduce(options, 1).contains(" --option accept_quorum=2"));
+}
+
+TEST(ProtocolOptions, ThatCanNotTakeEffectAreRefused) {
+  for (const char* option :
+       {"accept_quorum", "accept_quorum=", "accept_quorum=2x", "accept_quorum=-1", "q=2", "2"})
+    EXPECT_EQ(sim_main({"--protocol", "multi_paxos", "--option", option, "--seeds", "1"}), 2) << option;
+  EXPECT_EQ(sim_main({"--protocol", "raft", "--option", "accept_quorum=2", "--seeds", "1"}), 2);
 }
 
 // Every shape is drawn and judged; most runs have one, since they begin with five voters.

@@ -17,6 +17,7 @@
 #include "core/codec.h"
 #include "explore/explore.h"
 #include "registry/detectors.h"
+#include "registry/options.h"
 #include "registry/registry.h"
 #include "registry/standalone.h"
 #include "sim/arena/command.h"
@@ -321,6 +322,28 @@ int explore_all(const Arguments& arguments) {
   return report.violation ? 1 : 0;
 }
 
+// Sets the protocol of the runs with its options, and those that the runs change to.
+std::expected<void, std::string> choose_protocols(Arguments& a) {
+  const auto found = registry::find(a.protocol);
+  if (!found) return std::unexpected(found.error());
+  std::map<std::string, std::uint64_t> settings;
+  for (const std::string& option : a.own_options) {
+    const std::size_t equals = option.find('=');
+    const std::string_view value = std::string_view(option).substr(equals + 1);
+    const auto [end, error] = std::from_chars(value.begin(), value.end(), settings[option.substr(0, equals)]);
+    if (equals == std::string::npos || error != std::errc() || end != value.end())
+      return std::unexpected("--option wants NAME=NUMBER, and not " + option);
+  }
+  const auto protocol = registry::with_options(**found, settings);
+  if (!protocol) return std::unexpected(protocol.error());
+  a.options.protocol = *protocol;
+  a.options.protocol_options = a.own_options;
+  if (!a.changes) return {};
+  for (const Descriptor& next : registry::all())
+    a.options.changes.push_back(next.name == protocol->name ? *protocol : next);
+  return {};
+}
+
 }  // namespace
 
 int sim_main(std::vector<std::string> arguments, const Dress& dress) {
@@ -349,6 +372,7 @@ int sim_main(std::vector<std::string> arguments, const Dress& dress) {
   if (a.exhaustive) {
     if (explore::find(a.protocol) == nullptr)
       return usage("--exhaustive wants a protocol that can be explored: " + names_of(explore::all()));
+    if (!a.own_options.empty()) return usage("--exhaustive takes no --option");
     if (a.options.nodes > 5) return usage("--exhaustive wants at most five nodes: --nodes 5");
     return explore_all(a);
   }
@@ -358,11 +382,8 @@ int sim_main(std::vector<std::string> arguments, const Dress& dress) {
   }
   if (!parse_range(a.seeds, a)) return usage("--seeds wants one number or a range, as in 17 or 1..1000");
   if (const Standalone* alone = registry::find_standalone(a.protocol)) return arena::command(*alone, a);
-  const auto protocol = registry::find(a.protocol);
-  if (!protocol) return usage(protocol.error());
+  if (const auto chosen = choose_protocols(a); !chosen) return usage(chosen.error());
   if (a.options.nodes > 9) return usage("a log has at most nine nodes here: --nodes 9");
-  a.options.protocol = **protocol;
-  if (a.changes) a.options.changes.assign(registry::all().begin(), registry::all().end());
   if (!make_workload_model(a.options.model))
     return usage("no model is called " + a.options.model + "; there are: register, etcd, znode");
   const auto parsed = FaultSet::parse(a.faults);

@@ -43,6 +43,7 @@ void define_runs(CLI::App& app, Arguments& a) {
   Heading runs(app, "Options");
   runs.value("--protocol", a.protocol, "NAME", "one of those that quorate version lists")
       ->capture_default_str();
+  runs.value("--option", a.own_options, "NAME=VALUE", "a setting of the protocol; may be repeated");
   runs.flag("--changes", a.changes, "change the protocol back and forth during each run");
   runs.value("--model", a.options.model, "NAME", "the state machine: register, etcd or znode")
       ->capture_default_str();
@@ -84,7 +85,6 @@ void define_standalone(CLI::App& app, Arguments& a) {
   alone.number("--faulty", a.faulty, 0, 100'000,
                "nodes that may fail at one time; 0: as many as it survives");
   alone.number("--traitors", a.traitors, 0, 100'000, "faulty nodes that lie; 0: the seed decides");
-  alone.value("--option", a.own_options, "NAME=VALUE", "a setting of the protocol; may be repeated");
   alone.value("--adversary", a.adversary, "NAME", "flp: order messages and timers to prevent a decision");
   alone.flag(
       "--detectors", a.detectors,

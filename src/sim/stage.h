@@ -42,7 +42,8 @@ struct Stage {
         rng(root),
         network(root.fork(), {}),
         model(workload),
-        checks(workload, opts.witness()) {
+        checks(workload, opts.witness(), opts.quorums()),
+        reads(opts.quorums()) {
     if (!opts.changes.empty()) checks.judge_no_protocol();
   }
 

@@ -70,7 +70,8 @@ void World::tune() {
   // Bounds of production size are never reached: small ones, in some runs. (Drawn apart, too, and for no seed
   // of tests/regressions.)
   if (Rng small(seed_ ^ 0x424e'4433'3434); small.chance(0.3) && !options_.usual_bounds) {
-    if (auto confined = options_.witness().confined(small)) options_.protocol.make = std::move(confined);
+    auto confined = options_.witness().confined(small);  // which knows nothing of the user's options
+    if (confined && options_.protocol_options.empty()) options_.protocol.make = std::move(confined);
     settings.keep_bytes = small.between(0, 4'000);
     replica.max_pending_bytes = small.between(2'000, 20'000);
     replica.flush_after_bytes = small.between(500, 10'000);
@@ -146,7 +147,7 @@ void World::found_cluster() {
   const std::uint32_t count = options_.nodes != 0 ? options_.nodes : together ? std::max(drawn, 3U) : drawn;
   for (std::uint32_t i = 1; i <= count; ++i) initial_.members.push_back({NodeId(i), Role::voter, {}});
   // The same few nodes suffer all the damage of a run: a quorum keeps intact copies.
-  for (std::uint32_t left = (count - 1) / 2; left != 0; --left) {
+  for (std::size_t left = options_.quorums().spare(count); left != 0; --left) {
     victims_ |= 1U << rng.below(count);
   }
   if (options_.damaged_majority) draw_victims(count);

@@ -2,6 +2,8 @@
 // committed is judged as ever; a node goes on only with what it can prove to hold, or says that it lacks
 // something and abstains, or refuses to start; and where no quorum is left that is whole, all wait.
 #include <algorithm>
+#include <bit>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -39,7 +41,10 @@ bool World::whole_quorum() const {
     const bool forgot = node->up() && node->replica().rejoining();  // what it accepted
     if (!gone(*node) && !forgot) there |= check::set_of(node->id());
   }
-  return check::is_quorum(membership(), there);
+  const check::NodeSet voters = check::voters(membership());
+  const std::size_t needed = options_.quorums().to_elect(membership().voters().size());
+  return check::is_quorum(membership(), there) &&
+         std::cmp_greater_equal(std::popcount(voters & there), needed);
 }
 
 // A leader of a later term may still be in office, and bring a majority what it lost: that is not waiting.

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "quorum/quorum.h"
 #include "sim/world.h"
 
 namespace quorate::sim {
@@ -95,9 +94,9 @@ bool World::start_trial() {
   }
   if (trial_.kind == Trial::Kind::parted && leader != nullptr && !now.joint())
     return start_partition(std::move(followers), *leader);
-  const std::size_t majority = quorum::majority(now.voters().size());
+  const std::size_t needed = options_.quorums().to_elect(now.voters().size());
   const bool at_follower = trial_.kind != Trial::Kind::stall && trial_.kind != Trial::Kind::lonely;
-  if (now.joint() || leader == nullptr || followers.size() < majority) return false;
+  if (now.joint() || leader == nullptr || followers.size() < needed) return false;
   trial_.node = at_follower ? followers[rng_.below(followers.size())] : leader;
   trial_.stage = Trial::Stage::during;
   if (trial_.kind == Trial::Kind::hand_over) {
