@@ -75,14 +75,17 @@ void MultiPaxos::notice_stop(Context& c, const std::vector<Entry>& values) {
   const auto stop = std::ranges::find(values, EntryKind::membership, &Entry::kind);
   if (stop == values.end() || stop->index <= acceptor_.decided()) return;
   auto coming = codec::decode<Membership>(stop->payload);
-  if (!coming || is_void(*stop)) return;
+  if (coming && !is_void(*stop)) tell_coming(c, stop->index, std::move(*coming));
+}
+
+void MultiPaxos::tell_coming(Context& c, Index slot, Membership coming) {
   for (const auto& member : membership().members) {
-    const bool stays = std::ranges::find(coming->members, member.id, &Member::id) != coming->members.end();
-    if (!stays) coming->departing.push_back(member);
+    const bool stays = std::ranges::find(coming.members, member.id, &Member::id) != coming.members.end();
+    if (!stays) coming.departing.push_back(member);
   }
-  if (stop_told_ && stop_told_->index == stop->index && stop_told_->membership == *coming) return;
-  stop_told_ = Configuration{stop->index, std::move(*coming)};
-  c.out.emit(replicated_log::MembershipChanged{stop_told_->membership, stop->index, false});
+  if (stop_told_ && stop_told_->index == slot && stop_told_->membership == coming) return;
+  stop_told_ = Configuration{slot, std::move(coming)};
+  c.out.emit(replicated_log::MembershipChanged{stop_told_->membership, slot, false});
 }
 
 // Whether this change replaces others than those in force.
@@ -92,6 +95,9 @@ bool MultiPaxos::is_void(const Entry& change) const {
 }
 
 void MultiPaxos::take_effect(Context& c, Configuration next) {
+  // A leader may learn its own removal from a report. It must reach the new members before it executes that.
+  const bool leaves = phase_ == Phase::leading && next.membership.find(settings_.self) == nullptr;
+  if (leaves) tell_coming(c, next.index, next.membership);
   if (stop_told_ && stop_told_->index <= next.index) stop_told_.reset();
   configurations_.push_back(std::move(next));
   use_configuration();

@@ -209,6 +209,7 @@ class MultiPaxos {
   void ask(Context& c, replicated_log::Reconfigure& request);
   void notice_stop(Context& c, const std::vector<Entry>& values);
   [[nodiscard]] bool is_void(const Entry& change) const;
+  void tell_coming(Context& c, Index slot, Membership coming);
   void take_effect(Context& c, Configuration next);
   void take_up(Context& c);
   void use_configuration();

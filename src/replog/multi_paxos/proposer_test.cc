@@ -299,6 +299,21 @@ TEST(MultiPaxosProposer, PhaseOneIsForAllThatIsNotDecided) {  // §3
 }
 
 // Reconfiguring a State Machine, §2.2.
+TEST(MultiPaxosProposer, ALeaderThatLearnsItsRemovalTellsItsHostOfTheNewMembers) {
+  TestNode earlier = leading();
+  earlier.ask(rl::Reconfigure{1, test::membership_of({4, 5}).members});
+  TestNode node = leading();
+  Promise late = promise(node, {{earlier.sent<Accept>().at(0).message.values.at(0), Epoch(1)}});
+  late.decided = Index(1);
+  node.receive(n3, late);
+  ASSERT_THAT(node->membership().voters(), ElementsAre(n4, n5));
+  const auto told = node.told<rl::MembershipChanged>();
+  ASSERT_THAT(told, SizeIs(1));
+  EXPECT_THAT(told[0].membership.voters(), ElementsAre(n4, n5));
+  EXPECT_THAT(told[0].membership.departing, SizeIs(3));
+  EXPECT_FALSE(told[0].committed);
+}
+
 TEST(MultiPaxosProposer, NewMembersMustPromiseBeforeTheyAreAskedToAccept) {
   TestNode leader = leading();
   leader.ask(rl::Reconfigure{1, test::membership_of({1, 4, 5}).members});
