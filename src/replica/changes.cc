@@ -71,6 +71,7 @@ void Changes::ask(Env& env, std::uint64_t id) {
   const bool unchecked = !common_.config.strict_reconfiguration;
   change.in_doubt = change.in_doubt || change.unanswered || change.accepted;
   change.unanswered = !common_.leads();
+  change.forwarded = change.forwarded || change.unanswered;
   change.asked = true;
   change.taken = false;
   change.asked_at = env.now;
@@ -179,7 +180,7 @@ void Changes::expire(const Env& env) {
   for (auto it = own_.begin(); it != own_.end();) {
     Change& change = it->second;
     if (env.now >= change.deadline) {
-      const bool may_happen = change.accepted || change.unanswered || change.in_doubt;
+      const bool may_happen = change.accepted || change.forwarded;
       const Failure failure = may_happen ? Failure::timed_out : Failure::no_leader;
       Done done = std::move(change.done);
       it = own_.erase(it);

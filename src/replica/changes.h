@@ -52,6 +52,7 @@ class Changes {
     bool accepted = false;    // by a leader, ever: from then on it may happen
     bool taken = false;       // accepted by the leader that was asked last
     bool unanswered = false;  // asked of another node, which has not answered yet
+    bool forwarded = false;   // ever: a late copy of the request may find a leader that is no longer busy
     bool in_doubt = false;    // asked again while an earlier request may yet come to something
     bool caught_up = false;   // all is applied here that was committed when it was asked for
   };

@@ -44,6 +44,15 @@ TEST(Replica, AChangeThatMeetsAnotherIsRefused) {
   EXPECT_THAT(node.outcomes, ElementsAre("another change is under way, or was made meanwhile"));
 }
 
+// A late copy of the request may still be carried out.
+TEST(Replica, AChangeThatABusyLeaderPutOffEndsInDoubt) {
+  Changing node;
+  node.answer(false, rl::Refusal::busy);
+  node.follow(0);
+  node.pass(60s);
+  EXPECT_THAT(node.outcomes, ElementsAre("timed out, outcome unknown"));
+}
+
 // The answer to the first request is lost, and the second request finds the change that the first began.
 TEST(Replica, AChangeThatMeetsItselfIsNotRefused) {
   Changing node;
