@@ -229,6 +229,9 @@ void set_option(Options& options, const std::string& word) {
     options.changes.assign(registry::all().begin(), registry::all().end());
   } else if (word == "damaged-majority") {
     options.damaged_majority = true;
+  } else if (word == "accept_quorum=2") {
+    options.protocol = registry::with_options(options.protocol, {{"accept_quorum", 2}}).value();
+    options.protocol_options = {word};
   } else {
     const bool only = word.starts_with("only=");
     const auto kinds = FaultSet::parse(word.substr(only ? 5 : 0));

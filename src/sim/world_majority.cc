@@ -41,10 +41,14 @@ bool World::whole_quorum() const {
     const bool forgot = node->up() && node->replica().rejoining();  // what it accepted
     if (!gone(*node) && !forgot) there |= check::set_of(node->id());
   }
-  const check::NodeSet voters = check::voters(membership());
-  const std::size_t needed = options_.quorums().to_elect(membership().voters().size());
-  return check::is_quorum(membership(), there) &&
-         std::cmp_greater_equal(std::popcount(voters & there), needed);
+  const check::QuorumRule rule = options_.quorums();
+  if (!rule.flexible()) return check::is_quorum(membership(), there);
+  // A leader in office needs fewer than an election does.
+  const bool led = std::ranges::any_of(
+      nodes_, [](const auto& node) { return node->up() && node->leader() == node->id(); });
+  const std::size_t voters = membership().voters().size();
+  return std::cmp_greater_equal(std::popcount(check::voters(membership()) & there),
+                                led ? rule.to_write(voters) : rule.to_elect(voters));
 }
 
 // A leader of a later term may still be in office, and bring a majority what it lost: that is not waiting.
