@@ -1,4 +1,5 @@
 // The acceptor's rules: Paxos Made Simple §2.2 and §2.5, Paxos Made Moderately Complex §2.3.
+#include "replog/multi_paxos/configuration.h"
 #include "replog/multi_paxos/test_node.h"
 
 namespace quorate::multi_paxos {
@@ -242,6 +243,23 @@ TEST(MultiPaxosAcceptor, AnOldProposersLateValueIsNoContradictionToWhatALaterBal
   EXPECT_EQ(node->acceptor().at(Index(1)).payload, "v");
   node.receive(n3, Accept{ballot(9, n3), {value(9, 1, "x")}, {}});  // and this one is
   EXPECT_THAT(node.told<rl::Halt>(), SizeIs(1));
+}
+
+TEST(MultiPaxosAcceptor, OneThatLearnsItsRemovalTellsItsHostOfTheNewMembers) {
+  const Change change{
+      test::membership_of({4, 5}).members, {}, {}, test::membership_of({1, 2, 3}).members, {}};
+  const Entry removal{Epoch(1), Index(1), EntryKind::membership, codec::encode(change)};
+  const Learned learned{Index(1), {}, {removal}, Index(1), Epoch(1), {}};
+  TestNode node(n3);
+  node.receive(n1, learned);
+  node.sync();
+  TestNode again(n3, {1, 2, 3}, {}, node.disk);
+  again.receive(n1, learned);
+  for (const TestNode* each : {&node, &again}) {
+    const auto told = each->told<rl::MembershipChanged>().back();
+    EXPECT_THAT(told.membership.voters(), ElementsAre(n4, n5));
+    EXPECT_FALSE(told.committed);
+  }
 }
 
 }  // namespace

@@ -95,8 +95,9 @@ bool MultiPaxos::is_void(const Entry& change) const {
 }
 
 void MultiPaxos::take_effect(Context& c, Configuration next) {
-  // A leader may learn its own removal from a report. It must reach the new members before it executes that.
-  const bool leaves = phase_ == Phase::leading && next.membership.find(settings_.self) == nullptr;
+  // A node may learn its own removal without accepting it. It must reach the new members before it goes.
+  const bool took_part = phase_ == Phase::leading || membership().find(settings_.self) != nullptr;
+  const bool leaves = took_part && next.membership.find(settings_.self) == nullptr;
   if (leaves) tell_coming(c, next.index, next.membership);
   if (stop_told_ && stop_told_->index <= next.index) stop_told_.reset();
   configurations_.push_back(std::move(next));
