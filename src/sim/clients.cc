@@ -199,9 +199,11 @@ void Clients::read(std::uint32_t client, Node& node, std::size_t at) {
     end(client, at, End::answered);
   };
   // From that index on a read is linearizable too, so the same judges apply.
-  if (stage_->tuning.index_reads && at % 2 == 0) return node.replica().read_from(env, seen_, std::move(done));
+  if (reads_at_index(at)) return node.replica().read_from(env, seen_, std::move(done));
   node.replica().read(env, mode, std::move(done));
 }
+
+bool Clients::reads_at_index(std::size_t at) const { return stage_->tuning.index_reads && at % 2 == 0; }
 
 // "The outcome is not known" is said only where it is not: never of a command that the node has executed from
 // its log; and before the time for it is over only of one that took effect in a state which the node was
@@ -259,6 +261,7 @@ void Clients::end(std::uint32_t client, std::size_t at, End how) {
   if (how == End::answered) {
     op.returned = ++position_;
     ++acknowledged_;
+    if (op.kind != check::OpKind::get || !reads_at_index(at)) ++by_quorum_;
     if (c.only != nullptr && !c.steady) {
       if (op.kind == check::OpKind::get) {
         c.done = true;

@@ -44,6 +44,7 @@ class Clients {
 
   [[nodiscard]] const check::History& history() const { return history_; }
   [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }
+  [[nodiscard]] std::uint64_t acknowledged_by_quorum() const { return by_quorum_; }
   [[nodiscard]] std::uint64_t unknown() const { return unknown_; }
 
  private:
@@ -73,6 +74,7 @@ class Clients {
   bool judge_doubt(const Asked& asked, std::size_t at);
   void judge_patience(const Asked& asked, std::size_t at, replica::Failure failure);
   enum class End : std::uint8_t { answered, unknown, nothing };
+  [[nodiscard]] bool reads_at_index(std::size_t at) const;
   void end(std::uint32_t client, std::size_t at, End how);
   void again(std::uint32_t client);
   static End of(replica::Failure failure);
@@ -95,6 +97,7 @@ class Clients {
   bool lull_ = false;    // now
   Moment lull_until_{};  // this state of it
   std::uint64_t acknowledged_ = 0;
+  std::uint64_t by_quorum_ = 0;  // without reads at an index, which one node answers alone
   std::uint64_t unknown_ = 0;
 
  public:

@@ -93,8 +93,7 @@ void World::tune() {
   tuning.lease_reads = rng.chance(0.4) ? 0 : rng.chance(0.5) ? 1 : rng.unit();
   if (options_.lease_reads) tuning.lease_reads = 1;
   tuning.transactions = Rng(seed_ ^ 0x54'584e'3337).chance(0.5);  // drawn apart, as the bounds above
-  // Such reads need no quorum. With a damaged majority, every answer must show that there is one.
-  tuning.index_reads = seed_ % 15 == 7 && !options_.damaged_majority;
+  tuning.index_reads = seed_ % 15 == 7;
   if (options_.crash) {  // so that a short script cuts, recycles and installs
     settings.keep_entries = rng.between(0, 10);
     replica.flush_after_entries = rng.between(3, 20);

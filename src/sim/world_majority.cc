@@ -59,7 +59,7 @@ void World::judge_waiting() {
     committed_before_ = stage_.checks.last_committed();
   }
   const Index committed = stage_.checks.last_committed();
-  const std::uint64_t answered = clients_->acknowledged();
+  const std::uint64_t answered = clients_->acknowledged_by_quorum();
   if (!waiting_) waiting_ = {stage_.now, stage_.now, committed, answered};
   if (waiting_->committed != committed || waiting_->answered != answered)
     waiting_ = {waiting_->begun, stage_.now, committed, answered};
