@@ -6,7 +6,14 @@ namespace quorate::replica {
 void Replica::change_protocol(Env& env, const std::string& protocol, GenerationDone done) {
   if (common_.halted) return done(std::unexpected(Failure::stopping));
   const Generation& now = common_.lineage.now();
-  if (protocol == now.protocol) return done(now);
+  if (protocol == now.protocol) {  // this node may have missed a change
+    auto fresh = [this, protocol, done = std::move(done)](const Outcome<Index>& outcome) mutable {
+      if (!outcome) return done(std::unexpected(outcome.error()));
+      if (generation().protocol != protocol) return done(std::unexpected(Failure::change_pending));
+      done(generation());
+    };
+    return read(env, replicated_log::ReadMode::quorum, std::move(fresh));
+  }
   const Descriptor* next = common_.lineage.find(protocol);
   if (next == nullptr || next->begin_with == nullptr) return done(std::unexpected(Failure::invalid));
   if (byzantine()) return guard_.motions().change_protocol(env, protocol, std::move(done));

@@ -114,9 +114,37 @@ TEST(Succession, OfTwoThatAreAskedForAtOnceOneIsDone) {
   EXPECT_THAT(cluster.changes, ElementsAre("1 paxos", "1 paxos", "1 paxos"));
   cluster.change(0, "paxoz");
   cluster.change(0, "paxos");
+  cluster.pass(100ms);
   EXPECT_THAT(cluster.changes.at(3), "not possible as asked");
   EXPECT_THAT(cluster.changes.at(4), "1 paxos");
   cluster.expect_whole();
+}
+
+TEST(Succession, OfTwoThatWantDifferentProtocolsOneIsToldOfTheOther) {
+  Cluster cluster("raft");
+  cluster.pass(500ms);
+  cluster.change(0, "paxos");
+  cluster.change(1, "zab");
+  cluster.pass(700ms);
+  EXPECT_THAT(cluster.changes,
+              ::testing::UnorderedElementsAre("1 " + cluster[2].replica->generation().protocol,
+                                              to_string(Failure::change_pending)));
+  cluster.expect_whole();
+}
+
+TEST(Succession, AMemberThatMissedAChangeDoesNotConfirmTheFormerProtocol) {
+  Cluster cluster("raft");
+  cluster.pass(500ms);
+  cluster.passes = [](NodeId from, NodeId to, Bytes&) { return from != NodeId(3) && to != NodeId(3); };
+  cluster.pass(700ms);
+  cluster.change(0, "paxos");
+  cluster.pass(700ms);
+  cluster.change(2, "raft");
+  cluster.pass(100ms);
+  EXPECT_THAT(cluster.changes, ElementsAre("1 paxos"));
+  cluster.passes = {};
+  cluster.expect_whole();
+  EXPECT_THAT(cluster.changes, ElementsAre("1 paxos", to_string(Failure::change_pending)));
 }
 
 Recovered of(const Generation& generation) {
