@@ -92,6 +92,8 @@ void Changes::answered(std::uint64_t id, std::optional<rl::Refusal> refusal, boo
   if (it == own_.end()) return;
   Change& change = it->second;
   change.unanswered = false;
+  // That leader may have taken the change up, though its first answer was lost.
+  if (refusal == rl::Refusal::lost_leadership) change.in_doubt = true;
   if (!refusal && !ended) {
     change.accepted = change.taken = true;
     return;

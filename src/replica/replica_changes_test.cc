@@ -53,6 +53,18 @@ TEST(Replica, AChangeThatABusyLeaderPutOffEndsInDoubt) {
   EXPECT_THAT(node.outcomes, ElementsAre("timed out, outcome unknown"));
 }
 
+// The first leader's acceptance is lost. A later leader may still find the change in its log.
+TEST(Replica, AChangeThatADeposedLeaderHeldIsNotRefusedByTheNext) {
+  Changing node;
+  node.answer(false, rl::Refusal::lost_leadership);
+  node.pass(1s);
+  ASSERT_THAT(node.host.take<ForwardReconfigure>(), ::testing::Not(IsEmpty()));
+  node.answer(false, rl::Refusal::unhealthy);
+  EXPECT_THAT(node.outcomes, IsEmpty());
+  node.pass(60s);
+  EXPECT_THAT(node.outcomes, ElementsAre("timed out, outcome unknown"));
+}
+
 // The answer to the first request is lost, and the second request finds the change that the first began.
 TEST(Replica, AChangeThatMeetsItselfIsNotRefused) {
   Changing node;
