@@ -27,5 +27,6 @@ quorate_library(replica
 quorate_test(replica
   SOURCES sessions_test.cc snapshot_sender_test.cc snapshot_receiver_test.cc state_test.cc pending_test.cc replica_commands_test.cc replica_reads_test.cc
           replica_changes_test.cc replica_snapshots_test.cc replica_driving_test.cc replica_digests_test.cc replica_steps_test.cc succession_test.cc succession_races_test.cc
+          abilities_test.cc
   DEPENDS quorate_replica quorate_registry)
 quorate_test(bft SOURCES bft/council_test.cc bft/guard_test.cc DEPENDS quorate_replica quorate_registry quorate_standalone)

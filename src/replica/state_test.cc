@@ -18,7 +18,13 @@ class CountingModel final : public models::Model {
   std::optional<Bytes> periodic(const models::ClockReading&) override { return std::nullopt; }
   Bytes query(const Bytes&) override { return {}; }
   Bytes digest() const override { return {}; }
+  std::optional<Bytes> begin_at(const models::Place& at, const Bytes& command, storage::Transaction& txn,
+                                models::Pace& pace) override {
+    place = at;
+    return begin(command, txn, pace);
+  }
   int applied = 0;
+  models::Place place;
 };
 
 struct Opened {
@@ -35,6 +41,17 @@ struct Opened {
   CountingModel* model = nullptr;
   std::unique_ptr<State> state;
 };
+
+TEST(State, TellsTheModelWhereACommandStands) {
+  storage::MemoryHome home;
+  Opened opened(home);
+  opened.apply(1, 0);
+  const Bytes payload = codec::encode(CommandBatch{{{{NodeId(3), 1, 1}, 0, {}}}});
+  ASSERT_TRUE(opened.state->apply({{Epoch(5), Index(2), EntryKind::payload, payload}}, NodeId(9), 1));
+  EXPECT_EQ(opened.model->place.index, Index(2));
+  EXPECT_EQ(opened.model->place.epoch, Epoch(5));
+  EXPECT_EQ(opened.model->place.origin, NodeId(3));
+}
 
 // 1. Command 7 is executed. 2. It comes again, and tells that command 5, which nobody has seen, is settled by
 // now. 3. One of two replicas starts again. 4. Command 5 comes late: neither may execute it.
