@@ -1,6 +1,7 @@
 #include "api/etcd/downgrade.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "api/etcd/maintenance.h"
 #include "models/etcd/downgrade.h"
@@ -48,15 +49,21 @@ void confirm_downgrade(Core& core, http::Call& call) {
   Core::reply(call, response);
 }
 
-void switch_downgrade(Core& core, const CallPtr& call, bool enable) {
-  core.backend().propose(models::etcd::set_downgrade_target(enable ? std::string(previous_minor) + "0" : ""),
-                         [&core, call, enable](const replica::Outcome<Bytes>& outcome) {
-                           if (!outcome) return call->finish(status_of(outcome.error()));
-                           // Another client may have added a user between the check and this command.
-                           if (Status late = downgrade_obstacle(core); enable && !late.ok())
-                             return call->finish(std::move(late));
-                           confirm_downgrade(core, *call);
+// Sets the target, and answers with `then`.
+void set_target(Core& core, const CallPtr& call, std::string target, std::function<void()> then) {
+  core.backend().propose(models::etcd::set_downgrade_target(std::move(target)),
+                         [call, then = std::move(then)](const replica::Outcome<Bytes>& outcome) {
+                           outcome ? then() : call->finish(status_of(outcome.error()));
                          });
+}
+
+void enable_downgrade(Core& core, const CallPtr& call) {
+  set_target(core, call, std::string(previous_minor) + "0", [&core, call] {
+    // Another client may have added a user between the check and this command.
+    const Status late = downgrade_obstacle(core);
+    if (late.ok()) return confirm_downgrade(core, *call);
+    set_target(core, call, "", [call, late] { call->finish(late); });
+  });
 }
 
 }  // namespace
@@ -68,7 +75,8 @@ void answer_downgrade(Core& core, CallPtr call, const Message& message) {
     if (Status refused = judge_downgrade(core, request); !refused.ok())
       return ready->finish(std::move(refused));
     if (request.action() == DowngradeRequest::VALIDATE) return confirm_downgrade(core, *ready);
-    switch_downgrade(core, ready, request.action() == DowngradeRequest::ENABLE);
+    if (request.action() == DowngradeRequest::ENABLE) return enable_downgrade(core, ready);
+    set_target(core, ready, "", [&core, ready] { confirm_downgrade(core, *ready); });
   });
 }
 
