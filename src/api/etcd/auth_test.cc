@@ -96,6 +96,13 @@ class AuthApi : public ApiTest {
     request.set_key(key);
     return failure("etcdserverpb.KV/Put", request, headers);
   }
+  // The status or the first message, of a call or a stream.
+  std::string first_answer(const std::string& method, const google::protobuf::MessageLite& request,
+                           const Headers& as) {
+    const auto stream = client.call(method, request.SerializeAsString(), as);
+    client.until([&] { return client.response(stream).closed || !client.response(stream).body.empty(); });
+    return client.response(stream).grpc_message() + client.response(stream).body;
+  }
   std::int32_t watch(const std::string& key, const std::string& end, const Headers& headers) {
     const std::int32_t stream = client.open_call("/etcdserverpb.Watch/Watch", headers);
     pb::WatchRequest request;
@@ -330,14 +337,10 @@ TEST_F(AuthApi, NoMethodServesWhomItMustNot) {
   for (const auto& method : server.api.methods()) {
     const auto at = asked.find(method);
     ASSERT_NE(at, asked.end()) << method << " is new: who may call it? (needs.cc, and this test's list)";
-    if (at->second.may != Asked::root_alone) continue;
-    for (const auto& [who, objection] :
-         {std::pair(ann, "permission denied"), {Headers(), "user name is empty"}}) {
-      const auto stream = client.call(method, at->second.request->SerializeAsString(), who);
-      client.until([&] { return client.response(stream).closed || !client.response(stream).body.empty(); });
-      const auto& response = client.response(stream);
-      EXPECT_THAT(response.grpc_message() + response.body, HasSubstr(objection)) << method;
-    }
+    if (at->second.may == Asked::nobody) continue;
+    EXPECT_THAT(first_answer(method, *at->second.request, {}), HasSubstr("user name is empty")) << method;
+    if (at->second.may == Asked::user) continue;
+    EXPECT_THAT(first_answer(method, *at->second.request, ann), HasSubstr("permission denied")) << method;
   }
   EXPECT_EQ(server.node.model().revision(), 2) << "nor was anything written";
   EXPECT_EQ(server.node.model().digest(), before);
@@ -367,7 +370,43 @@ TEST_F(AuthApi, NoRouteServesWhomItMustNot) {
     if (!refused) {
       EXPECT_THAT(raw.received(), HasSubstr(" 200 ")) << path;
     }
+    if (at->second.may == Asked::nobody) continue;
+    RawClient stranger(server.io, server.listener.port());
+    stranger.write("POST " + path + " HTTP/1.1\r\nhost: t\r\ncontent-length: " + std::to_string(json.size()) +
+                   "\r\n\r\n" + json);
+    EXPECT_TRUE(stranger.until_received("user name is empty")) << path << stranger.received();
   }
+}
+
+TEST_F(AuthApi, ASnapshotEndsWithTheRightToIt) {
+  begin();
+  pb::PutRequest large;
+  large.set_value(std::string(1U << 20U, 'v'));
+  for (const char* key : {"a", "b", "c", "d"}) {
+    large.set_key(key);
+    call<pb::PutResponse>("etcdserverpb.KV/Put", large, root);
+  }
+  grant("ann", "root", root);
+  Http2Client slow(server.io, server.listener.port());
+  const auto stream = slow.call("/etcdserverpb.Maintenance/Snapshot", "", log_in("ann"));
+  ASSERT_TRUE(slow.until_messages(stream, 1));
+  revoke("ann", "root", root);
+  ASSERT_TRUE(slow.until([&] { return slow.response(stream).closed; }));
+  EXPECT_THAT(slow.response(stream).grpc_message(), HasSubstr("permission denied"));
+}
+
+TEST_F(AuthApi, ADowngradeThatAUserOvertakesIsNotLeftEnabled) {
+  pb::AuthRoleAddRequest role;
+  role.set_name("late");
+  server.node.learns = [&](Membership&) {
+    server.node.propose(models::etcd::command(models::etcd::Op::role_add, role.SerializeAsString()),
+                        [](const replica::Outcome<Bytes>&) {});
+  };
+  pb::DowngradeRequest request;
+  request.set_action(pb::DowngradeRequest::ENABLE);
+  request.set_version("3.4");
+  EXPECT_THAT(failure("etcdserverpb.Maintenance/Downgrade", request), HasSubstr("users or roles"));
+  add_user("ann");
 }
 
 class JwtApi : public AuthApi {
@@ -391,6 +430,20 @@ TEST_F(JwtApi, AJwtIsOfOneRevisionOfUsers) {
   auto forged = bob;
   forged[0].second.back() = forged[0].second.back() == 'A' ? 'E' : 'A';
   EXPECT_EQ(put_as(forged, "b/1"), "16: etcdserver: invalid auth token");
+}
+
+TEST_F(JwtApi, AnOldJwtOpensNoKey) {
+  begin();
+  permit("b", "secret", "secreu", root);
+  const auto bob = log_in("bob");
+  add_user("joe", root);
+  for (const auto& [method, asked] : everything()) {
+    const bool of_keys = method.find("KV/") != std::string::npos || method.starts_with("/v3") ||
+                         method.ends_with("Watch/Watch");
+    if (!of_keys || method.ends_with("Compact")) continue;
+    EXPECT_THAT(first_answer(method, *asked.request, bob), HasSubstr("revision of auth store is old"))
+        << method;
+  }
 }
 
 }  // namespace

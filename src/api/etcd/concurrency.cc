@@ -206,6 +206,8 @@ void ConcurrencyService::observe(CallPtr call, const Message& message) {
   election_pb::LeaderRequest request;
   if (!parse(*call, message, request)) return;
   core_.linearizable(std::move(call), [this, name = request.name()](const CallPtr& ready) {
+    if (auto why = core_.callers.objection(*ready, all_of(prefix_of(name))))  // by the token, this once
+      return ready->finish(as_of_library(std::move(*why)));
     auto stream = std::make_unique<ObserveStream>(core_, *ready, name);
     ObserveStream& started = *stream;
     ready->attach(std::move(stream));

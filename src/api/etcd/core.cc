@@ -85,6 +85,14 @@ std::expected<models::etcd::Result, Status> decode(const replica::Outcome<Bytes>
   return std::move(*result);
 }
 
+bool Core::still_admitted(http::Call& call) {
+  if (!call.open()) return false;
+  Status refused = callers.admit(call);
+  if (refused.ok()) return true;
+  call.finish(std::move(refused));
+  return false;
+}
+
 void Core::read_failed(http::Call& call, replica::Failure why) {
   ++counters.reads_failed;
   if (why == replica::Failure::timed_out) ++counters.reads_timed_out;

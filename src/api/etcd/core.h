@@ -76,9 +76,14 @@ class Core {
     backend_->read(replicated_log::ReadMode::quorum, [this, call = std::move(call), read = std::move(read)](
                                                          replica::Outcome<Index> outcome) mutable {
       if (!outcome) return read_failed(*call, outcome.error());
-      if (!call->open()) return;
-      if (Status refused = callers.admit(*call); !refused.ok()) return call->finish(std::move(refused));
-      read(call);
+      if (still_admitted(*call)) read(call);
+    });
+  }
+  // Runs `read` once no command is half done.
+  template <class F>
+  void settled(CallPtr call, F read) {
+    backend_->when_settled([this, call = std::move(call), read = std::move(read)] {
+      if (still_admitted(*call)) read(call);
     });
   }
 
@@ -108,6 +113,9 @@ class Core {
   Counters counters;
 
  private:
+  // The caller may have lost a right while the call waited. Then the call is answered.
+  [[nodiscard]] bool still_admitted(http::Call& call);
+
   boost::asio::io_context* io_;
   Backend* backend_;
   Settings settings_;

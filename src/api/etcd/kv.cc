@@ -121,6 +121,7 @@ void KvService::range_stream(CallPtr call, const Message& message) {
         {Code::unimplemented, "etcdserver: RangeStream takes no sort order and no revision filters"});
   }
   const auto start = [this](const CallPtr& ready, pb::RangeRequest wanted) {
+    if (core_.callers.refuses(*ready, wanted)) return;  // by the token; the parts are judged by its user
     auto stream = std::make_unique<RangeStream>(core_, *ready, std::move(wanted));
     RangeStream& started = *stream;
     ready->attach(std::move(stream));

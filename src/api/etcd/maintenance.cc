@@ -22,7 +22,7 @@ void MaintenanceService::add_to(Router& router) {
                                                       });
   router.unary<pb::HashRequest, pb::HashResponse>(
       "/etcdserverpb.Maintenance/Hash", [this](const CallPtr& call, const Message&) {
-        core_.backend().when_settled([this, call] { hash(*call); });
+        core_.settled(call, [this](const CallPtr& ready) { hash(*ready); });
       });
   router.unary<pb::AlarmRequest, pb::AlarmResponse>(
       "/etcdserverpb.Maintenance/Alarm", [this](CallPtr call, Message m) {
@@ -47,7 +47,7 @@ void MaintenanceService::add_to(Router& router) {
       [this](CallPtr call, const Message& m) { answer_downgrade(core_, std::move(call), m); });
   router.server_stream<pb::SnapshotRequest, pb::SnapshotResponse>(
       "/etcdserverpb.Maintenance/Snapshot", [this](const CallPtr& call, const Message&) {
-        core_.backend().when_settled([this, call] { send_snapshot(core_, call); });
+        core_.settled(call, [this](const CallPtr& ready) { send_snapshot(core_, ready); });
       });
 }
 

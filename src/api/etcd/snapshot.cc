@@ -29,7 +29,7 @@ std::shared_ptr<SnapshotWriter> begin(Backend& backend) {
 class SnapshotStream final : public http::CallStream {
  public:
   SnapshotStream(Core& core, http::Call& call, std::shared_ptr<SnapshotWriter> file)
-      : call_(&call), file_(std::move(file)) {
+      : callers_(core.callers), user_(core.callers.name_of(call)), call_(&call), file_(std::move(file)) {
     core.fill(header_);
   }
 
@@ -43,6 +43,7 @@ class SnapshotStream final : public http::CallStream {
 
  private:
   void pump() {
+    if (auto why = callers_.objection(user_, models::etcd::Need::root)) return call_->finish(std::move(*why));
     while (measured_ && call_->has_room()) {
       if (sent_ == file_->bytes()) return finish();
       send_blob();
@@ -78,6 +79,8 @@ class SnapshotStream final : public http::CallStream {
     Core::reply(*call_, response);  // ends the call, and with it this
   }
 
+  const Callers& callers_;
+  std::string user_;
   http::Call* call_;
   std::shared_ptr<SnapshotWriter> file_;
   bool measured_ = false;

@@ -8,6 +8,9 @@
 
 namespace quorate::models::etcd {
 
+inline Error permits(const Users& users, const Caller& caller, Need need) {
+  return users.permits(caller, need);
+}
 Error permits(const Users& users, const Caller& caller, const etcdserverpb::RangeRequest& request);
 Error permits(const Users& users, const Caller& caller, const etcdserverpb::DeleteRangeRequest& request);
 Error permits(const Users& users, const Caller& caller, const Put& put, const storage::Reader& reader);
