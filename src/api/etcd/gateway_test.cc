@@ -1,6 +1,7 @@
 #include "api/etcd/gateway.h"
 
 #include "api/etcd/testing/api_server.h"
+#include "api/proto/lock.pb.h"
 
 namespace quorate::api::etcd::testing {
 namespace {
@@ -282,6 +283,15 @@ TEST_F(Page, VersionVariablesAndNothing) {
   EXPECT_THAT(http("GET", "/version"), HasSubstr(R"({"etcdserver":"3.5.36","etcdcluster":"3.5.0")"));
   EXPECT_THAT(http("GET", "/debug/vars"), HasSubstr(R"("raft.status":{"id":1)"));
   EXPECT_THAT(http("GET", "/nothing"), HasSubstr("HTTP/1.1 404 "));
+}
+
+TEST_F(Page, MetricsSuitTheAlertsOfEtcd) {
+  v3lockpb::LockRequest lock;
+  lock.set_name("l");
+  call<v3lockpb::LockResponse>("v3lockpb.Lock/Lock", lock);
+  const auto text = http("GET", "/metrics");
+  EXPECT_THAT(text, HasSubstr(R"(grpc_method="Lock",grpc_type="unary",grpc_code="Unavailable"} 0)"));
+  EXPECT_THAT(text, ::testing::Not(HasSubstr(R"(seconds_count{grpc_service="v3lockpb.Lock")")));
 }
 
 TEST_F(Page, MetricsHaveTheNamesOfDashboards) {

@@ -23,13 +23,17 @@ const char* type_of(const http::Method& method) {
   if (method.client_streams) return "bidi_stream";
   return method.server_streams ? "server_stream" : "unary";
 }
+// How long these take says nothing of the server, and would raise etcd's alert of slow requests.
+bool waits_by_design(const http::Method& method) {
+  return method.client_streams || method.server_streams || method.path == "/v3lockpb.Lock/Lock" ||
+         method.path == "/v3electionpb.Election/Campaign";
+}
 
 }  // namespace
 
 void CallMetrics::handled(const http::Method& method, http::Code code, std::chrono::nanoseconds took) {
   auto& m = methods_[method.number];
   ++m.handled[static_cast<std::size_t>(code)];
-  if (method.client_streams || method.server_streams) return;  // how long a stream lives says nothing
   const double seconds = std::chrono::duration<double>(took).count();
   std::size_t i = 0;
   while (i < bounds.size() && seconds > bounds[i]) ++i;
@@ -77,18 +81,18 @@ void CallMetrics::write(std::string& out, const Router& router) const {
   each([&](const std::string& labels, const PerMethod&, const http::Method& method) {
     fmt::format_to(to, "grpc_server_msg_sent_total{{{}}} {}\n", labels, method.messages.sent);
   });
+  // Zeros too: rate() would miss the errors with which a series begins.
   write_head(out, "grpc_server_handled_total", "counter", "RPCs ended, by code.");
   each([&](const std::string& labels, const PerMethod& m, const http::Method&) {
     for (std::size_t code = 0; code < m.handled.size(); ++code) {
-      if (code != 0 && m.handled[code] == 0) continue;
       fmt::format_to(to, "grpc_server_handled_total{{{},grpc_code=\"{}\"}} {}\n", labels,
                      http::to_string(static_cast<http::Code>(code)), m.handled[code]);
     }
   });
   write_head(out, "grpc_server_handling_seconds", "histogram",
-             "Time from the head of a unary request to its answer.");
-  each([&](const std::string& labels, const PerMethod& m, const http::Method&) {
-    if (m.started == 0) return;
+             "Time from the head of a unary request to its answer. Lock and Campaign are left out.");
+  each([&](const std::string& labels, const PerMethod& m, const http::Method& method) {
+    if (m.started == 0 || waits_by_design(method)) return;
     std::uint64_t cumulative = 0;
     for (std::size_t i = 0; i < bounds.size(); ++i) {
       cumulative += m.buckets[i];
