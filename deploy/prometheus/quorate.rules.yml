@@ -9,7 +9,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }}: only {{ $value }} members answer, which is no majority"
-          runbook: docs/guide/alerts.md#a-majority-is-gone
+          runbook_url: "{{ $externalLabels.manual }}docs/guide/alerts.md#a-majority-is-gone"
 
       - alert: QuorateMemberDown
         expr: up{job="quorate"} == 0
@@ -17,7 +17,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not answer"
-          runbook: docs/guide/alerts.md#a-member-is-down
+          runbook_url: "{{ $externalLabels.manual }}docs/guide/alerts.md#a-member-is-down"
 
       - alert: QuorateNoLeader
         expr: etcd_server_has_leader == 0
@@ -25,7 +25,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} knows no leader: it takes no writes"
-          runbook: docs/guide/alerts.md#there-is-no-leader
+          runbook_url: "{{ $externalLabels.manual }}docs/guide/alerts.md#there-is-no-leader"
 
       - alert: QuorateLeaderChangesOften
         expr: increase(etcd_server_leader_changes_seen_total[15m]) > 3
@@ -33,7 +33,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} saw {{ $value | humanize }} changes of the leader in 15 minutes"
-          runbook: docs/guide/alerts.md#the-leader-changes-often
+          runbook_url: "{{ $externalLabels.manual }}docs/guide/alerts.md#the-leader-changes-often"
 
       - alert: QuorateDiskSlow
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.5
@@ -41,7 +41,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}: one fsync in a hundred takes longer than {{ $value | humanizeDuration }}"
-          runbook: docs/guide/alerts.md#the-disk-is-slow
+          runbook_url: "{{ $externalLabels.manual }}docs/guide/alerts.md#the-disk-is-slow"
 
       - alert: QuorateDiskFull
         expr: quorate_low_on_space == 1
@@ -49,7 +49,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has no room left: the cluster takes nothing new"
-          runbook: docs/guide/alerts.md#there-is-no-space
+          runbook_url: "{{ $externalLabels.manual }}docs/guide/alerts.md#there-is-no-space"
 
       - alert: QuorateNearQuota
         expr: etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes > 0.85
@@ -57,7 +57,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its quota"
-          runbook: docs/guide/alerts.md#there-is-no-space
+          runbook_url: "{{ $externalLabels.manual }}docs/guide/alerts.md#there-is-no-space"
 
       - alert: QuorateRejoining
         expr: quorate_rejoining == 1
@@ -65,7 +65,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} lost its log and does not get it back from the others"
-          runbook: docs/guide/alerts.md#a-member-can-not-come-back
+          runbook_url: "{{ $externalLabels.manual }}docs/guide/alerts.md#a-member-can-not-come-back"
 
       - alert: QuorateCallsFail
         expr: >
@@ -75,7 +75,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value | humanizePercentage }} of the calls fail"
-          runbook: docs/guide/alerts.md#calls-fail
+          runbook_url: "{{ $externalLabels.manual }}docs/guide/alerts.md#calls-fail"
 
       - alert: QuorateDescriptorsScarce
         expr: process_open_fds{job="quorate"} / process_max_fds{job="quorate"} > 0.8
@@ -83,4 +83,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of the file descriptors it may have"
-          runbook: docs/guide/alerts.md#descriptors-are-scarce
+          runbook_url: "{{ $externalLabels.manual }}docs/guide/alerts.md#descriptors-are-scarce"

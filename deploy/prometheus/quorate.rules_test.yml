@@ -17,7 +17,7 @@ tests:
         alertname: QuorateMemberDown
         exp_alerts:
           - exp_labels: {severity: warning, job: quorate, instance: b}
-            exp_annotations: {summary: b does not answer, runbook: 'docs/guide/alerts.md#a-member-is-down'}
+            exp_annotations: {summary: b does not answer, runbook_url: 'docs/guide/alerts.md#a-member-is-down'}
       - {eval_time: 20m, alertname: QuorateMajorityGone}
       - eval_time: 40m
         alertname: QuorateMajorityGone
@@ -25,7 +25,7 @@ tests:
           - exp_labels: {severity: critical, job: quorate}
             exp_annotations:
               summary: 'quorate: only 1 members answer, which is no majority'
-              runbook: 'docs/guide/alerts.md#a-majority-is-gone'
+              runbook_url: 'docs/guide/alerts.md#a-majority-is-gone'
       - {eval_time: 29m, alertname: QuorateNoLeader}
       - eval_time: 40m
         alertname: QuorateNoLeader
@@ -33,14 +33,14 @@ tests:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations:
               summary: 'a knows no leader: it takes no writes'
-              runbook: 'docs/guide/alerts.md#there-is-no-leader'
+              runbook_url: 'docs/guide/alerts.md#there-is-no-leader'
       - eval_time: 20m
         alertname: QuorateNearQuota
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
               summary: a is at 90% of its quota
-              runbook: 'docs/guide/alerts.md#there-is-no-space'
+              runbook_url: 'docs/guide/alerts.md#there-is-no-space'
       - {eval_time: 40m, alertname: QuorateDiskFull}
 
   # The instance "bad" is past each threshold, and "good" stays below it.
@@ -73,39 +73,39 @@ tests:
           - exp_labels: {severity: warning, instance: bad}
             exp_annotations:
               summary: 'bad saw 15 changes of the leader in 15 minutes'
-              runbook: 'docs/guide/alerts.md#the-leader-changes-often'
+              runbook_url: 'docs/guide/alerts.md#the-leader-changes-often'
       - eval_time: 40m
         alertname: QuorateDiskSlow
         exp_alerts:
           - exp_labels: {severity: warning, instance: bad}
             exp_annotations:
               summary: 'bad: one fsync in a hundred takes longer than 995ms'
-              runbook: 'docs/guide/alerts.md#the-disk-is-slow'
+              runbook_url: 'docs/guide/alerts.md#the-disk-is-slow'
       - eval_time: 40m
         alertname: QuorateDiskFull
         exp_alerts:
           - exp_labels: {severity: critical, instance: bad}
             exp_annotations:
               summary: 'bad has no room left: the cluster takes nothing new'
-              runbook: 'docs/guide/alerts.md#there-is-no-space'
+              runbook_url: 'docs/guide/alerts.md#there-is-no-space'
       - eval_time: 40m
         alertname: QuorateRejoining
         exp_alerts:
           - exp_labels: {severity: warning, instance: bad}
             exp_annotations:
               summary: 'bad lost its log and does not get it back from the others'
-              runbook: 'docs/guide/alerts.md#a-member-can-not-come-back'
+              runbook_url: 'docs/guide/alerts.md#a-member-can-not-come-back'
       - eval_time: 40m
         alertname: QuorateCallsFail
         exp_alerts:
           - exp_labels: {severity: warning, instance: bad}
             exp_annotations:
               summary: 'bad: 10% of the calls fail'
-              runbook: 'docs/guide/alerts.md#calls-fail'
+              runbook_url: 'docs/guide/alerts.md#calls-fail'
       - eval_time: 40m
         alertname: QuorateDescriptorsScarce
         exp_alerts:
           - exp_labels: {severity: warning, job: quorate, instance: bad}
             exp_annotations:
               summary: 'bad uses 90% of the file descriptors it may have'
-              runbook: 'docs/guide/alerts.md#descriptors-are-scarce'
+              runbook_url: 'docs/guide/alerts.md#descriptors-are-scarce'

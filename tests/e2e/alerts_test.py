@@ -10,8 +10,8 @@ import subprocess
 import sys
 import urllib.request
 
-from cluster import ROOT, STEADY, run
-from members import Site, started
+from cluster import ROOT, STEADY, run, wait_for
+from members import Member, Site, started
 
 os.environ['PATH'] += os.pathsep + os.path.join(ROOT, 'build/debian/usr/bin')  # tools/install-dependencies --checks
 
@@ -33,6 +33,11 @@ def expressions():
             yield from (target['expr'] for target in panel['targets'])
 
 
+def metrics_of(member: Member) -> str:
+    with urllib.request.urlopen(f'http://{member.client}/metrics', timeout=30) as page:
+        return str(page.read().decode())
+
+
 @functools.cache
 def scraped() -> str:
     """The metrics of a node with a peer, after a call and a watch."""
@@ -40,22 +45,17 @@ def scraped() -> str:
         member = started(site.members('n', 2, flags=STEADY))[0]
         member.verb('put', 'k', 'v')
         member.post('watch', {'create_request': {'key': 'AA=='}})
-        with urllib.request.urlopen(f'http://{member.client}/metrics', timeout=30) as page:
-            return str(page.read().decode())
+        return metrics_of(member)
 
 
 def every_label_is_there() -> None:
     of_prometheus, checked = {'job', 'instance'}, set()
-    # A code other than OK gets its series only when a call has ended with it.
-    codes = re.findall(r'"(\w+)"', text_of(os.path.join(ROOT, 'src', 'api', 'http', 'code.h')))
     for expression in expressions():
         grouped = set(re.findall(r'\w+', ' '.join(re.findall(r'by \(([^)]*)\)', expression))))
         for name, selector in re.findall(rf'({METRIC.pattern})(\{{[^}}]*\}})?', re.sub(r'by \([^)]*\)', ' ', expression)):
             series = re.findall(rf'^{name}[{{ ].*', scraped(), re.M)
             assert series, f'{name} has no sample'
             there = set(re.findall(r'(\w+)="([^"]*)"', ' '.join(series)))
-            if ('grpc_code', 'OK') in there:
-                there |= {('grpc_code', code) for code in codes}
             asked = dict.fromkeys(grouped, '.*') | dict(re.findall(r'(\w+)[=!~]+"([^"]*)"', selector))
             for label in asked.keys() - of_prometheus:
                 checked.add(label)
@@ -76,7 +76,7 @@ def every_metric_is_there():
 def each_alert_has_its_page():
     page = text_of(os.path.join(ROOT, 'docs', 'guide', 'alerts.md'))
     headings = {line[3:].lower().replace(' ', '-') for line in page.splitlines() if line.startswith('## ')}
-    asked = re.findall(r'runbook: docs/guide/alerts\.md#(\S+)', text_of(RULES))
+    asked = re.findall(r'runbook_url: .*docs/guide/alerts\.md#([\w-]+)', text_of(RULES))
     assert len(asked) == text_of(RULES).count('- alert:') and set(asked) <= headings, set(asked) - headings
 
 
@@ -89,5 +89,35 @@ def the_rules_do_what_they_say():
         subprocess.run(['promtool', *words], check=True, timeout=60)
 
 
+def expect_alerts(site: Site, members: list[Member], firing: list[str]) -> None:
+    """Lets promtool run the rules, as if the members had shown their present metrics for an hour."""
+    series = []
+    for member in members:
+        target = f'job="quorate",instance="{member.data.name}"'
+        page = f'up 1\n{metrics_of(member)}' if member.process else 'up 0'
+        for name, labels, value in re.findall(r'^(\w+)(?:\{(.*)\})? (\S+)$', page, re.M):
+            series.append({'series': f'{name}{{{target},{labels}}}', 'values': f'{float(value):f}+0x60'})
+    # A full disk of the machine that runs the test is no fault of the rules.
+    asked = {'expr': 'group by (alertname) (ALERTS{alertstate="firing",alertname!="QuorateDiskFull"})', 'eval_time': '1h',
+             'exp_samples': [{'labels': f'{{alertname="{name}"}}', 'value': 1} for name in firing]}
+    case = site.folder / 'case.yml'
+    case.write_text(json.dumps({'rule_files': [RULES], 'tests': [
+        {'interval': '1m', 'input_series': series, 'promql_expr_test': [asked]}]}))
+    subprocess.run(['promtool', 'test', 'rules', case], check=True, timeout=120)
+
+
+def the_rules_judge_a_running_cluster() -> None:
+    if not shutil.which('promtool'):
+        return
+    with Site() as site:
+        members = started(site.members('n', 2, flags=STEADY))
+        members[0].put('k')
+        expect_alerts(site, members, [])
+        members[1].kill()
+        wait_for('the leader to be gone', lambda: 'etcd_server_has_leader 0' in metrics_of(members[0]), 60)
+        expect_alerts(site, members, ['QuorateMajorityGone', 'QuorateMemberDown', 'QuorateNoLeader'])
+
+
 if __name__ == '__main__':
-    sys.exit(run([every_metric_is_there, every_label_is_there, each_alert_has_its_page, the_rules_do_what_they_say]))
+    sys.exit(run([every_metric_is_there, every_label_is_there, each_alert_has_its_page, the_rules_do_what_they_say,
+                  the_rules_judge_a_running_cluster]))
