@@ -36,9 +36,12 @@ int wait(Command& command, const std::string& name) {
   const auto on_stop = client->loop().on_signal({SIGINT, SIGTERM}, [&](int) { stopped = true; });
   pb::RangeRequest request;
   request.set_key(name);
+  std::int64_t held_since = 0;
   while (!stopped) {
     const auto found = expect(client->call(client::rpc::range, request));
     if (found.kvs().empty()) return kOk;
+    if (held_since == 0) held_since = found.kvs(0).create_revision();
+    if (found.kvs(0).create_revision() != held_since) return kOk;  // released, and held anew
     if (!wait_for(*client, name, {}, Awaited::deletion, found.header().revision(), [&] { return stopped; }))
       break;
   }

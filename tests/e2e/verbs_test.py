@@ -3,6 +3,7 @@
 import json
 import os
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -147,8 +148,12 @@ def many_share_queues_barriers_and_counters():
         waiting = [begin('barrier', 'wait', 'b') for _ in range(3)]
         wait_for('them to watch', lambda: f'etcd_debugging_mvcc_watcher_total {len(waiting)}\n' in metrics())
         assert all(process.poll() is None for process in waiting)
+        waiting[0].send_signal(signal.SIGSTOP)  # it looks again only when the barrier is held anew
         quorate('barrier', 'release', 'b')
+        quorate('barrier', 'hold', 'b')
+        waiting[0].send_signal(signal.SIGCONT)
         assert end(waiting) == [''] * 3 and all(process.returncode == 0 for process in waiting)
+        quorate('barrier', 'release', 'b')
         assert quorate('barrier', 'wait', 'b') == ''
 
 
