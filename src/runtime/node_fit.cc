@@ -31,6 +31,28 @@ std::vector<std::string> without(const std::vector<std::string>& names,
 // An empty name fits any other.
 bool differ(const std::string& a, const std::string& b) { return a != b && !a.empty() && !b.empty(); }
 
+// Whether every other member of the keyspace has told of a release that `has` what is wanted.
+template <class Has>
+std::expected<void, std::string> all_have(const Keyspace& keyspace, const std::map<NodeId, net::Hosted>& told,
+                                          const std::string& wanted, Has has) {
+  const auto status = keyspace.status();
+  for (const auto& member : status.membership.members) {
+    if (member.id == status.self) continue;
+    const auto known = told.find(member.id);
+    if (known == told.end()) {
+      return std::unexpected(fmt::format(
+          "node {:x} has not been heard of since node {:x} started, so nobody knows whether it has {}: "
+          "start it, or remove it",
+          member.id.value, status.self.value, wanted));
+    }
+    if (!has(known->second)) {
+      return std::unexpected(fmt::format("node {:x} runs a release that does not have {}: upgrade it first",
+                                         member.id.value, wanted));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 // One that is new, or not configured any more, is nothing unusual. One of each looks like another name for
@@ -119,8 +141,8 @@ std::optional<std::string> Node::misfit(NodeId peer, const net::Hosted& theirs) 
     if (same == theirs.keyspaces.end() || same->generation != generation.number) continue;
     if (differ(same->protocol, generation.protocol)) {
       return fmt::format(
-          "the keyspace '{}' is of the protocol {} at {}, and of {} at {}: configure the same for "
-          "all, that of the members that have data",
+          "the keyspace '{}' is of the protocol {} at {}, and of {} at {}: configure the same for all, "
+          "and empty the data directory of the node that had the wrong one",
           keyspace->name(), generation.protocol, here, same->protocol, there);
     }
   }
@@ -150,45 +172,20 @@ void Node::met(NodeId peer, const net::Hosted& theirs) {
 }
 
 std::expected<void, std::string> Node::all_able(const Keyspace& keyspace, const std::string& ability) const {
-  for (const auto& member : keyspace.status().membership.members) {
-    if (member.id == id()) continue;
-    const auto known = hosted_by_.find(member.id);
-    if (known == hosted_by_.end()) {
-      return std::unexpected(fmt::format(
-          "node {:x} has not been heard of since node {:x} started, so nobody knows whether it has {}: "
-          "start it, or remove it",
-          member.id.value, id().value, ability));
-    }
-    const auto same = std::ranges::find(known->second.keyspaces, keyspace.name(), &net::HostedKeyspace::name);
-    if (same == known->second.keyspaces.end() ||
-        std::ranges::find(same->abilities, ability) == same->abilities.end()) {
-      return std::unexpected(fmt::format("node {:x} runs a release that does not have {}: upgrade it first",
-                                         member.id.value, ability));
-    }
-  }
-  return {};
+  return all_have(keyspace, hosted_by_, ability, [&](const net::Hosted& theirs) {
+    const auto same = std::ranges::find(theirs.keyspaces, keyspace.name(), &net::HostedKeyspace::name);
+    return same != theirs.keyspaces.end() && without({ability}, same->abilities).empty();
+  });
 }
 
 void Node::change_protocol(Keyspace& keyspace, const std::string& protocol, ProtocolChanged done) {
   if (std::ranges::find(protocols_, protocol) == protocols_.end())
     return done(std::unexpected(
         fmt::format("there is no protocol \"{}\"; there are: {}", protocol, fmt::join(protocols_, ", "))));
-  for (const auto& member : keyspace.status().membership.members) {
-    if (member.id == id()) continue;
-    const auto known = hosted_by_.find(member.id);
-    if (known == hosted_by_.end()) {
-      return done(std::unexpected(
-          fmt::format("node {:x} has not been heard of since node {:x} started, so nobody knows "
-                      "whether it could follow: start "
-                      "it, or remove it",
-                      member.id.value, id().value)));
-    }
-    if (std::ranges::find(known->second.protocols, protocol) == known->second.protocols.end()) {
-      return done(std::unexpected(
-          fmt::format("node {:x} runs a release that does not have the protocol {}: upgrade it first",
-                      member.id.value, protocol)));
-    }
-  }
+  auto able = all_have(keyspace, hosted_by_, "the protocol " + protocol, [&](const net::Hosted& theirs) {
+    return without({protocol}, theirs.protocols).empty();
+  });
+  if (!able) return done(std::unexpected(std::move(able.error())));
   keyspace.change_protocol(protocol,
                            [done = std::move(done)](replica::Outcome<replica::Generation> outcome) mutable {
                              if (outcome) return done(*std::move(outcome));

@@ -61,24 +61,40 @@ class Acquainted final : public rl::Protocol {
 };
 
 struct FitTest : NodeTest {
-  // What is said of "left" once both are connected.
-  std::expected<void, std::string> all_able(const net::Hosted& other) {
+  using Said = std::expected<void, std::string>;
+  Said all_able(const net::Hosted& other) {
+    return once_connected(other,
+                          [](Node& node) { return node.all_able(*node.keyspace("left"), "to dance"); });
+  }
+  // The refusal, if there is one at once.
+  Said change_protocol(const net::Hosted& other) {
+    return once_connected(other, [](Node& node) {
+      const auto said = std::make_shared<Said>();
+      node.change_protocol(*node.keyspace("left"), "next", [said](const auto& outcome) {
+        if (!outcome) *said = std::unexpected(outcome.error());
+      });
+      return *said;
+    });
+  }
+  Said once_connected(const net::Hosted& other, const std::function<Said(Node&)>& ask) {
     boost::asio::io_context context(1);
     Neighbour neighbour(context);
     neighbour.carries = other;
+    const Descriptor next[] = {{.name = "next"}};
     auto c = config();
     c.identity.initial.clear();
     for (auto& keyspace : c.keyspaces) {
       keyspace.model = [] { return std::make_unique<Learned>(); };
+      keyspace.may_run = next;
       keyspace.protocol = [&](const rl::Settings&, const Recovered&) {
         return std::make_unique<Acquainted>(neighbour.port);
       };
     }
     auto node = Node::open(context, std::move(*DataDirectory::open(path)), std::move(c)).value();
-    std::expected<void, std::string> said;
+    Said said;
     boost::asio::steady_timer timer(context);
     const std::function<void(boost::system::error_code)> look = [&](boost::system::error_code) {
-      said = node->all_able(*node->keyspace("left"), "to dance");
+      said = ask(*node);
       if (!node->peers().empty() && node->peers()[0].connected) return node->stop();
       EXPECT_THAT(said.error(), testing::HasSubstr("has not been heard of"));
       timer.expires_after(std::chrono::milliseconds(1));
@@ -96,6 +112,15 @@ TEST_F(FitTest, ACommandWaitsUntilAllMembersKnowIt) {
   const auto other = all_able({.keyspaces = {{"left", "", 0, {}}, {"right", "", 0, knows}}});
   EXPECT_THAT(other.error(), testing::HasSubstr("node 2 runs a release that does not have to dance"));
   EXPECT_FALSE(all_able({})) << "the first release says nothing";
+}
+
+TEST_F(FitTest, AChangeOfProtocolWaitsUntilAllMembersHaveIt) {
+  const auto upgrade = testing::HasSubstr("node 2 runs a release that does not have the protocol next");
+  net::Hosted other{.keyspaces = {{"left", "", 0, {}}, {"right", "", 0, {}}}, .protocols = {"other"}};
+  EXPECT_THAT(change_protocol(other).error(), upgrade);
+  EXPECT_THAT(change_protocol({}).error(), upgrade) << "the first release says nothing";
+  other.protocols.emplace_back("next");
+  EXPECT_EQ(change_protocol(other).error(), to_string(replica::Failure::invalid)) << "the replica was asked";
 }
 
 TEST_F(FitTest, ABrokenInvariantStopsTheNodeWithItsReason) {

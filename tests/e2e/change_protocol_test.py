@@ -129,6 +129,12 @@ def members_that_do_not_agree_do_not_connect():
         shutil.rmtree(nodes[2].path)
         nodes[2].start(nodes, more='model = "zookeeper"\n')
         wait_for('the model to be refused', lambda: 'the model etcd at node 1, and zookeeper at node 3' in nodes[0].log())
+        assert 'at node 2: configure the same for all, and empty the data directory' in nodes[0].log()
+        stop(nodes[1].process)
+        shutil.rmtree(nodes[1].path)
+        nodes[1].start(nodes, more=f'[[keyspace]]\nname = "locks"\nlisten = "127.0.0.1:{free_port()}"\n')
+        serving(nodes[0].client, nodes[1].client)  # a keyspace may be added member by member
+        wait_for('the lone keyspace to be told', lambda: 'keyspace locks: node 1 does not have it' in nodes[1].log())
     finally:
         stop(*(node.process for node in nodes))
 
