@@ -5,6 +5,6 @@ quorate_library(multi_paxos
   DEPENDS quorate_core)
 quorate_test(multi_paxos
   SOURCES acceptor_test.cc proposer_test.cc cluster_test.cc witness_test.cc rejoin_test.cc random_test.cc
-          quorums_test.cc
+          quorums_test.cc changes_test.cc
   DEPENDS quorate_multi_paxos)
 quorate_explored(multi_paxos explored.cc)

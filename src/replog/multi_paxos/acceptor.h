@@ -72,6 +72,9 @@ class Acceptor {
   // A state came that is ahead of what is decided here. What was accepted behind it stays.
   void restore(const SnapshotMeta& meta);
 
+  // A restart is to find this slot decided, once the next write is durable.
+  void note_decided(Index slot) { learnt_ = learnt_ || noted_ < slot; }
+
   // What changed since the last call, to be made durable as one; told by wrote() under which ticket.
   [[nodiscard]] bool promise_staged() const { return promise_staged_; }
   [[nodiscard]] std::vector<Write> take_writes();
@@ -136,7 +139,7 @@ class Acceptor {
   bool again_staged_ = false;
   Index written_;        // the log ends there, on the disk or on its way
   Index changed_;        // the first written slot that has another value now; none: there is none
-  bool learnt_ = false;  // what others told to be decided, or lies behind a state: it is to be noted
+  bool learnt_ = false;  // the decided prefix is to be noted with the next write
   Index noted_;          // the decided prefix, as it was written last
   std::deque<Unsettled> unsettled_;
   Index durable_;

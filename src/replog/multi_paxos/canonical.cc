@@ -74,6 +74,7 @@ void MultiPaxos::canonical(Canonical& to) const {
   for (const Configuration& each : configurations_) {
     to.add(each.index);
     to.encoded(each.membership);
+    to.ticket(each.noted, settled_);
   }
   to.add(stop_told_ ? stop_told_->index : Index());
   to.encoded(std::vector<Index>(void_changes_.begin(), void_changes_.end()));

@@ -100,6 +100,8 @@ void MultiPaxos::take_effect(Context& c, Configuration next) {
   const bool leaves = took_part && next.membership.find(settings_.self) == nullptr;
   if (leaves) tell_coming(c, next.index, next.membership);
   if (stop_told_ && stop_told_->index <= next.index) stop_told_.reset();
+  acceptor_.note_decided(next.index);
+  next.noted = flush(c);
   configurations_.push_back(std::move(next));
   use_configuration();
   const bool votes = std::ranges::binary_search(voters_, settings_.self);
@@ -120,7 +122,7 @@ void MultiPaxos::take_up(Context& c) {
   const Index change = configurations_.back().index;
   if (phase_ != Phase::leading || taken_up_ >= change) return;
   const Index held = quorum::agreed(voters_, Index(), [&](NodeId id) {
-    if (id == settings_.self) return std::min(acceptor_.decided(), acceptor_.durable());
+    if (id == settings_.self) return kept();
     const Peer* peer = find(id);
     return peer == nullptr ? Index() : peer->executed;
   });

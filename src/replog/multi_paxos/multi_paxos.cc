@@ -139,6 +139,7 @@ void MultiPaxos::persisted(Context& c, Ticket upto) {
     own_votes_.pop_front();
   }
   if (phase_ == Phase::leading) advance(c);
+  take_up(c);
   emit_committed(c);
   regain(c);
 }
@@ -197,11 +198,22 @@ void MultiPaxos::decided_more(Context& c) {
   emit_committed(c);
 }
 
+// Up to here all is decided and durable, and a restart finds the same members in force. One that forgot a
+// change would wait for members that may have gone.
+Index MultiPaxos::kept() const {
+  if (restoring_) return executed_;
+  Index upto = std::min(configured_, acceptor_.durable());
+  for (const Configuration& each : configurations_) {
+    if (each.noted > settled_) upto = std::min(upto, each.index.prev());
+  }
+  return upto;
+}
+
 // Values are executed in the order of their slots (Paxos Made Simple §3), once they are decided and durable
 // here: the state never runs ahead of the node's own log, which keeps recovery simple.
 void MultiPaxos::emit_committed(Context& c) {
   if (restoring_) return;
-  Index upto = std::min(acceptor_.decided(), acceptor_.durable());
+  Index upto = kept();
   const Configuration& last = configurations_.back();
   if (last.index > taken_up_ && last.membership.find(settings_.self) == nullptr)  // see take_up()
     upto = std::min(upto, last.index.prev());

@@ -91,6 +91,7 @@ class MultiPaxos {
   struct Configuration {  // decided in slot `index`, and in force behind it; 0: the initial one
     Index index;
     Membership membership;
+    Ticket noted = {};  // once this is durable, a restart finds it decided
   };
   struct Waiting {         // to be proposed
     std::uint64_t id = 0;  // of the request that ends with it
@@ -123,6 +124,7 @@ class MultiPaxos {
   void set_leader(Context& c, NodeId leader);
   void announce(Context& c);
   void decided_more(Context& c);
+  [[nodiscard]] Index kept() const;
   void emit_committed(Context& c);
   void refuse(Context& c, std::uint64_t id, Refusal reason) const;
   [[nodiscard]] Refusal not_here() const { return leader_ ? Refusal::not_leader : Refusal::no_leader; }
