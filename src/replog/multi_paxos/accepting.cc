@@ -21,6 +21,8 @@ void MultiPaxos::on(Context& c, NodeId from, const Prepare& m) {
   // Who forgot its votes can not tell them, and who asks for what was cut away can not be told all.
   if (lost_) return;
   if (m.from <= acceptor_.base()) return offer_snapshot(c, from);
+  if (!m.handed_over.none() && m.handed_over == earlier_.to) earlier_ = {};
+  if (c.env.now < earlier_.until) return;
   const Ballot promised = acceptor_.promised();
   if (m.ballot != promised) {
     // Paxos Made Live §5.2: while a leader may hold a lease no other one is promised anything, unless it
@@ -40,9 +42,15 @@ void MultiPaxos::on(Context& c, NodeId from, const Prepare& m) {
 }
 
 // Whether a message of `from` as proposer of this ballot is to be obeyed. Whoever obeys has promised.
+// Its phase 1 may have been among earlier members, which says nothing of a lease that later ones gave. So the
+// bond to the leader before it stays, and until that ends this node is in no quorum of phase 1.
 bool MultiPaxos::follow(Context& c, NodeId from, const Ballot& ballot) {
   if (ballot.node != from || refused(c, from, ballot)) return false;
-  if (ballot != acceptor_.promised()) acceptor_.promise(ballot);
+  if (ballot != acceptor_.promised()) {
+    if (from != bound_to_ && c.env.now < bound_until_)
+      earlier_ = {c.env.now < earlier_.until ? Ballot() : acceptor_.promised(), bound_until_};
+    acceptor_.promise(ballot);
+  }
   if (phase_ != Phase::follower) stand_down(c, from);
   if (leader_ != from) {
     set_leader(c, from);
@@ -80,6 +88,7 @@ void MultiPaxos::on(Context& c, NodeId from, const Decided& m) {
 
 void MultiPaxos::on(Context& c, NodeId from, const Heartbeat& m) {
   if (!follow(c, from, m.ballot)) return;
+  if (m.taken_over) earlier_ = {};  // a quorum of the latest members has promised: earlier leases are over
   taken_up_ = std::max(taken_up_, m.taken_up);
   told(c, from, m.decided);
   if (!fault_.empty()) return;

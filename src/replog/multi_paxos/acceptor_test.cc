@@ -119,6 +119,7 @@ TEST(MultiPaxosAcceptor, ARestartForgetsNothing) {  // §2.5
   TestNode again(n2, {1, 2, 3}, {}, node.disk);
   again.receive(n1, Accept{ballot(6, n1), {value(6, 1, "x")}, {}});
   EXPECT_THAT(again.sent<Accepted>(), IsEmpty());
+  again.now += 1s;  // any lease is over
   again.receive(n3, Prepare{ballot(7, n3), Index(1)});
   EXPECT_EQ(again.sent<Promise>().at(0).message.accepted, before.accepted);
 }

@@ -137,6 +137,8 @@ void MultiPaxos::write_proposer(Canonical& to) const {
 void MultiPaxos::write_time(Canonical& to) const {
   to.node(bound_to_);
   to.until(bound_until_);
+  write(to, to.now() < earlier_.until ? earlier_.to : Ballot());
+  to.until(earlier_.until);
   to.until(election_deadline_);
   to.number(static_cast<std::uint64_t>(patience_.count()));
   to.number(static_cast<std::uint64_t>(back_off_.count()));

@@ -65,5 +65,70 @@ TEST(MultiPaxosChanges, ALeaderWithASlowDiskKeepsWhoLeaves) {
   EXPECT_THAT(TestNode(n1, {1, 2}, {}, world.cluster.disk(n1))->membership().voters(), ElementsAre(n1));
 }
 
+// Nodes 2 and 3 accept the change that node 1 proposes, and then hear only each other.
+void change_without_2_and_3(World& world, const std::vector<std::uint64_t>& voters) {
+  world.cluster.drop = [&world](NodeId from, NodeId to, const Bytes&) {
+    const auto apart = [](NodeId id) { return id == n2 || id == n3; };
+    return apart(from) != apart(to) && !world.at(n1).acceptor().decided().none();
+  };
+  world.reconfigure(n1, voters);
+}
+
+TEST(MultiPaxosChanges, ALeaseFromNewMembersHoldsAgainstALeaderOfTheOldOnes) {
+  World world(1, {}, with_learners({1, 2, 3}, {n4, n5}));
+  lead_by_1(world);
+  change_without_2_and_3(world, {1, 4, 5});
+  ASSERT_TRUE(world.cluster.run_until([&] { return world.at(n2).phase() == Phase::leading; }, 1s));
+  world.cluster.drop = nullptr;
+  world.isolate(n1, 5);
+  ASSERT_TRUE(world.at(n1).lease_valid(world.cluster.now()));
+  const auto another_leads = [&] {
+    return std::ranges::any_of(std::vector{n2, n4, n5},
+                               [&](NodeId id) { return world.at(id).leader() == id; });
+  };
+  ASSERT_TRUE(world.cluster.run_until(another_leads, 1s));
+  EXPECT_FALSE(world.at(n1).lease_valid(world.cluster.now()));
+}
+
+// It answered node 1, and follows node 2, which has not asked it for a promise.
+TestNode following_unasked() {
+  TestNode node(n3);
+  node.receive(n1, Heartbeat{ballot(1, n1), {}, 1, {}, Index()});
+  node.receive(n2, Accept{ballot(2, n2), {value(2, 1, "a")}, {}});
+  node.sync();
+  EXPECT_THAT(node.sent<Accepted>(), SizeIs(1));
+  return node;
+}
+
+TEST(MultiPaxosChanges, WhoFollowsUnaskedPromisesNothingWhileTheEarlierLeaseMayLast) {
+  TestNode node = following_unasked();
+  node.now += 149ms;
+  node.receive(n2, Prepare{ballot(2, n2), Index(1)});
+  node.receive(n4, Prepare{ballot(3, n4), Index(1), ballot(2, n2)});
+  node.receive(n2, TakeOver{ballot(2, n2)});
+  EXPECT_THAT(node.sent<Promise>(), IsEmpty());
+  EXPECT_THAT(node.sent<Prepare>(), IsEmpty());
+  node.now += 1ms;
+  node.receive(n2, Prepare{ballot(2, n2), Index(1)});
+  EXPECT_THAT(node.sent<Promise>(), SizeIs(1));
+}
+
+TEST(MultiPaxosChanges, ARestartKeepsTheEarlierLease) {
+  TestNode node(n3, {1, 2, 3}, {}, following_unasked().disk);
+  node.receive(n2, Prepare{ballot(2, n2), Index(1)});
+  EXPECT_THAT(node.sent<Promise>(), IsEmpty());
+}
+
+TEST(MultiPaxosChanges, AnEarlierLeaseThatIsKnownToBeOverDelaysNobody) {
+  TestNode handed_over = following_unasked();
+  handed_over.receive(n2, Prepare{ballot(2, n2), Index(1), ballot(1, n1)});
+  EXPECT_THAT(handed_over.sent<Promise>(), SizeIs(1));
+
+  TestNode taken_over = following_unasked();
+  taken_over.receive(n2, Heartbeat{ballot(2, n2), {}, 1, {}, Index(1)});
+  taken_over.receive(n2, TakeOver{ballot(2, n2)});
+  EXPECT_THAT(taken_over.sent<Prepare>(), SizeIs(2));
+}
+
 }  // namespace
 }  // namespace quorate::multi_paxos

@@ -99,7 +99,7 @@ void MultiPaxos::count_willing(Context& c) {
 // Time alone decides, not whether this node still follows that leader: the answered heartbeat extended its
 // lease, whatever ballot was heard of since.
 bool MultiPaxos::bound(Instant now, NodeId asking) const {
-  return phase_ == Phase::leading || (asking != bound_to_ && now < bound_until_);
+  return phase_ == Phase::leading || (asking != bound_to_ && now < bound_until_) || now < earlier_.until;
 }
 
 void MultiPaxos::on(Context& c, NodeId from, const Poll& m) {

@@ -83,6 +83,7 @@ void MultiPaxos::start(Env& env, Out& out) {
   const Ballot& promised = acceptor_.promised();
   const bool free = promised.none() || promised.node == settings_.self;
   if (!free) bound_until_ = env.now + settings_.election_timeout;
+  earlier_.until = bound_until_;  // that leader need not be the one it promised last
   const bool first = settings_.first_leader == settings_.self;
   if ((sole_voter() || first) && free && !lost_) return prepare(c, next_ballot(), {});
   const bool led = !promised.none() && free;

@@ -68,7 +68,7 @@ class MultiPaxos {
   [[nodiscard]] const Acceptor& acceptor() const { return acceptor_; }
   [[nodiscard]] const Membership& membership() const { return configurations_.back().membership; }
   [[nodiscard]] bool lease_valid(Instant now) const;
-  // Who asks for a promise would get none, for the sake of the leader that this node follows, or is.
+  // Who asks for a promise would get none, for the sake of a leader that this node followed, or is.
   [[nodiscard]] bool bound(Instant now, NodeId asking) const;
   void canonical(Canonical& to) const;
 
@@ -110,6 +110,10 @@ class MultiPaxos {
     std::uint64_t id;
     NodeId to;
     Instant deadline;
+  };
+  struct Bond {  // a lease may rest on this node
+    Ballot to;   // none: not known, or more than one
+    Instant until = Instant::min();
   };
   struct Restoring {
     Ticket ticket;
@@ -280,6 +284,7 @@ class MultiPaxos {
   NodeId leader_;
   NodeId bound_to_;  // none: to whom is not known any more
   Instant bound_until_ = Instant::min();
+  Bond earlier_;  // to a leader before the one it follows: see follow()
   Instant election_deadline_;
   std::optional<Instant> election_timer_at_;
   Duration patience_{};        // how long a silent leader is waited for

@@ -32,6 +32,7 @@ void MultiPaxos::continue_transfer(Context& c) {
 void MultiPaxos::on(Context& c, NodeId from, const TakeOver& m) {
   const bool current = m.ballot == acceptor_.promised() && m.ballot.node == from;
   if (!current || phase_ == Phase::preparing || phase_ == Phase::leading || restoring_ || lost_) return;
+  if (c.env.now < earlier_.until) return;  // the sender can give up only its own lease
   if (std::ranges::binary_search(voters_, settings_.self)) prepare(c, next_ballot(), m.ballot);
 }
 
