@@ -96,7 +96,7 @@ void MultiPaxos::on(Context& c, NodeId from, const Heartbeat& m) {
   regain(c);
   flush(c);
   // Rests on the promise alone: it must not wait for the log, or a slow disk would look like a lost node.
-  send(c, from, HeartbeatReply{m.ballot, m.round, acceptor_.held(), executed_}, promise_ticket_);
+  send(c, from, HeartbeatReply{m.ballot, m.round, acceptor_.held(), kept()}, promise_ticket_);
 }
 
 // The leader never tells more than it sent here: what is still missing will not come by itself.

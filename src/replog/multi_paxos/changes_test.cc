@@ -130,5 +130,48 @@ TEST(MultiPaxosChanges, AnEarlierLeaseThatIsKnownToBeOverDelaysNobody) {
   EXPECT_THAT(taken_over.sent<Prepare>(), SizeIs(2));
 }
 
+// A host that has applied a removal tells the member, which stops for good.
+TEST(MultiPaxosChanges, NoHostDismissesAVoterThatIsStillNeeded) {
+  World world(1, {}, test::membership_of({1, 2, 3, 4}));
+  lead_by_1(world);
+  change_without_2_and_3(world, {1, 2, 3});
+  world.cluster.run_for(100ms);
+  ASSERT_THAT(world.at(n1).membership().voters(), ElementsAre(n1, n2, n3));
+  const auto& host = world.nodes[n1];
+  if (host.membership.find(n4) == nullptr && host.told.back().membership.find(n4) == nullptr)
+    world.cluster.crash(n4);
+  world.cluster.drop = nullptr;
+  world.cluster.crash(n1);
+  world.insist("a", n2);
+  ASSERT_TRUE(world.settle({n2, n3}, 5s));
+  EXPECT_THAT(world.in_force(n2), ElementsAre(n1, n2, n3));
+}
+
+TEST(MultiPaxosChanges, ARemovalWaitsForNoHeartbeat) {
+  World world(1);
+  lead_by_1(world);
+  ASSERT_TRUE(
+      world.cluster.run_until([&] { return world.at(n1).lease_valid(world.cluster.now() + 145ms); }, 1s));
+  world.reconfigure(n1, {1, 2});  // right behind one
+  world.propose(n1, "a");
+  EXPECT_TRUE(world.settle({n1, n2}, 15ms));
+}
+
+TEST(MultiPaxosChanges, WhileARemovalWaitsTheHostKnowsOldAndNewMembers) {
+  const Entry removal = change(1, test::membership_of({1, 2, 3}), test::membership_of({2, 4, 5}));
+  TestNode node(n2);
+  node.receive(n1, Learned{Index(1), {}, {removal}, Index(1), Epoch(1), {}});
+  node.sync();
+  TestNode again(n2, {1, 2, 3}, {}, node.disk);
+  for (TestNode* each : {&node, &again}) {
+    const auto told = each->told<rl::MembershipChanged>().back();
+    EXPECT_THAT(told.membership.voters(), ElementsAre(n2, n4, n5));
+    EXPECT_THAT(told.membership.departing, SizeIs(2));
+    each->receive(n1, Heartbeat{ballot(1, n1), Index(1), 1, Index(1)});
+    EXPECT_THAT(each->told<rl::Committed>(), SizeIs(1));
+    EXPECT_THAT(each->told<rl::MembershipChanged>().back().membership.departing, IsEmpty());
+  }
+}
+
 }  // namespace
 }  // namespace quorate::multi_paxos

@@ -12,6 +12,16 @@
 
 namespace quorate::multi_paxos {
 
+namespace {
+
+bool voter_leaves(const Membership& before, const Membership& after) {
+  return std::ranges::any_of(before.members, [&](const Member& member) {
+    return member.role == Role::voter && after.find(member.id) == nullptr;
+  });
+}
+
+}  // namespace
+
 const Membership& MultiPaxos::membership_at(Index index) const {
   const auto behind = std::ranges::upper_bound(configurations_, index, {}, &Configuration::index);
   return behind == configurations_.begin() ? behind->membership : std::prev(behind)->membership;
@@ -95,10 +105,10 @@ bool MultiPaxos::is_void(const Entry& change) const {
 }
 
 void MultiPaxos::take_effect(Context& c, Configuration next) {
-  // A node may learn its own removal without accepting it. It must reach the new members before it goes.
+  // A node may learn a change without accepting it. It must reach the new members while it awaits take_up().
   const bool took_part = phase_ == Phase::leading || membership().find(settings_.self) != nullptr;
   const bool leaves = took_part && next.membership.find(settings_.self) == nullptr;
-  if (leaves) tell_coming(c, next.index, next.membership);
+  if (leaves || voter_leaves(membership(), next.membership)) tell_coming(c, next.index, next.membership);
   if (stop_told_ && stop_told_->index <= next.index) stop_told_.reset();
   acceptor_.note_decided(next.index);
   next.noted = flush(c);
@@ -116,8 +126,7 @@ void MultiPaxos::take_effect(Context& c, Configuration next) {
 }
 
 // Those that leave are needed until the members in force have, at a majority, all that was decided before
-// them. So long nobody who leaves executes its own removal, and the leader goes on, member or not: a proposer
-// need not be an acceptor.
+// them. So long the leader goes on, member or not: a proposer need not be an acceptor.
 void MultiPaxos::take_up(Context& c) {
   const Index change = configurations_.back().index;
   if (phase_ != Phase::leading || taken_up_ >= change) return;
@@ -132,6 +141,16 @@ void MultiPaxos::take_up(Context& c) {
   std::erase_if(peers_, [&](const Peer& peer) { return membership().find(peer.id) == nullptr; });
   emit_committed(c);
   if (!std::ranges::binary_search(voters_, settings_.self)) hand_over(c);
+}
+
+// Whether the latest change must not be executed yet. A host that applies a removal dismisses that member for
+// good, and so does every host that is brought its state. So nobody executes the removal of a voter before
+// take_up(), and no learner its own.
+bool MultiPaxos::awaits_take_up() const {
+  const Configuration& last = configurations_.back();
+  if (last.index <= taken_up_) return false;
+  if (last.membership.find(settings_.self) == nullptr) return true;
+  return last.index > executed_ && voter_leaves(membership_at(last.index.prev()), last.membership);
 }
 
 void MultiPaxos::use_configuration() {

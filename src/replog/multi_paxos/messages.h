@@ -101,9 +101,9 @@ struct Heartbeat {  // the leader lives: extends its lease, and confirms reads
 struct HeartbeatReply {
   static constexpr const char* name = "HeartbeatReply";
   Ballot ballot;
-  std::uint64_t round = 0;
-  Index held;      // nothing that the leader has open up to this slot was lost on its way here
-  Index executed;  // the sender has all that was decided up to here, durably
+  std::uint64_t round = 0;  // 0: it answers none
+  Index held;               // nothing that the leader has open up to this slot was lost on its way here
+  Index executed;  // the sender has all that was decided up to here, durably; it may not have run all yet
 };
 
 struct Learn {  // what was decided from `from` on? There I have accepted values of these epochs

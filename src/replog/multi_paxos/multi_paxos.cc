@@ -130,6 +130,8 @@ void MultiPaxos::fired(Context& c, TimerId timer) {
 // A node counts its own promise and its own votes only here.
 void MultiPaxos::persisted(Context& c, Ticket upto) {
   if (upto > c.out.last_ticket()) return;
+  const Ticket change = configurations_.back().noted;
+  const bool change_noted = settled_ < change && change <= upto;
   settled_ = std::max(settled_, upto);
   acceptor_.persisted(settled_);
   if (restoring_ && restoring_->ticket <= settled_) finish_restore(c);
@@ -140,6 +142,9 @@ void MultiPaxos::persisted(Context& c, Ticket upto) {
     own_votes_.pop_front();
   }
   if (phase_ == Phase::leading) advance(c);
+  // All may wait for take_up(), so the leader hears of it before its next heartbeat. Round 0 renews no lease.
+  if (change_noted && phase_ == Phase::follower && !leader_.none())
+    send(c, leader_, HeartbeatReply{acceptor_.promised(), 0, acceptor_.held(), kept()}, promise_ticket_);
   take_up(c);
   emit_committed(c);
   regain(c);
@@ -215,9 +220,7 @@ Index MultiPaxos::kept() const {
 void MultiPaxos::emit_committed(Context& c) {
   if (restoring_) return;
   Index upto = kept();
-  const Configuration& last = configurations_.back();
-  if (last.index > taken_up_ && last.membership.find(settings_.self) == nullptr)  // see take_up()
-    upto = std::min(upto, last.index.prev());
+  if (awaits_take_up()) upto = std::min(upto, configurations_.back().index.prev());
   while (executed_ < upto) {
     const Index first = executed_.next();
     const Index limit = std::min(upto, executed_ + max_committed_batch);

@@ -218,6 +218,7 @@ class MultiPaxos {
   void tell_coming(Context& c, Index slot, Membership coming);
   void take_effect(Context& c, Configuration next);
   void take_up(Context& c);
+  [[nodiscard]] bool awaits_take_up() const;
   void use_configuration();
   void rebuild_peers(Instant now);
   [[nodiscard]] const Membership& membership_at(Index index) const;

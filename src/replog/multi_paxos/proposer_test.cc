@@ -277,6 +277,8 @@ TEST(MultiPaxosProposer, AChangeThatWasLostDoesNotUndoTheOneInFrontOfIt) {
   }
   EXPECT_EQ(node->acceptor().decided(), Index(2));
   EXPECT_THAT(node->membership().voters(), ElementsAre(n1, n2, n4));
+  node.sync();
+  node.receive(n2, HeartbeatReply{node->acceptor().promised(), 0, {}, Index(2)});  // node 3 may go
   const auto executed = node.told<rl::Committed>();
   ASSERT_THAT(executed, testing::Not(IsEmpty()));
   EXPECT_EQ(executed.back().entries.back(), (Entry{Epoch(1), Index(2), EntryKind::noop, {}}));
