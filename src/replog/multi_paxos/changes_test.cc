@@ -173,5 +173,27 @@ TEST(MultiPaxosChanges, WhileARemovalWaitsTheHostKnowsOldAndNewMembers) {
   }
 }
 
+TEST(MultiPaxosChanges, ExecutingAChangeDoesNotHideTheNextFromTheHost) {
+  const Membership first = with_learners({1, 2, 3}, {n4});
+  TestNode node(n3);
+  node.receive(n1, Accept{ballot(1, n1), {change(1, test::membership_of({1, 2, 3}), first)}, {}});
+  node.sync();
+  node.receive(n1, Accept{ballot(1, n1), {change(2, first, test::membership_of({4, 5}))}, Index(1)});
+  node.sync();
+  node.receive(n1, Decided{ballot(1, n1), Index(2)});
+  node.sync();
+  EXPECT_THAT(node.told<rl::MembershipChanged>().back().membership.voters(), ElementsAre(n4, n5));
+}
+
+TEST(MultiPaxosChanges, AStateDoesNotHideTheNextChangeFromTheHost) {
+  const Membership first = test::membership_of({1, 2, 3});
+  TestNode node(n3);
+  node.receive(n1, Accept{ballot(1, n1), {change(5, first, test::membership_of({4, 5}))}, {}});
+  node.ask(rl::SnapshotReceived{n1, Epoch(1), {Index(4), Epoch(1), first, {}}});
+  node.sync();
+  node.receive(n1, Decided{ballot(1, n1), Index(5)});
+  EXPECT_THAT(node.told<rl::MembershipChanged>().back().membership.voters(), ElementsAre(n4, n5));
+}
+
 }  // namespace
 }  // namespace quorate::multi_paxos

@@ -52,7 +52,7 @@ void MultiPaxos::on(Context& c, NodeId from, Learned& m) {
     configurations_.front().membership = m.initial;
     use_configuration();
     promise_ticket_ = c.out.persist({PutRecord{initial_key, codec::encode(m.initial)}});
-    c.out.emit(replicated_log::MembershipChanged{membership(), Index(), true});
+    tell_in_force(c);
   }
   Index slot = m.from;
   for (const Run& run : m.same) {

@@ -98,6 +98,14 @@ void MultiPaxos::tell_coming(Context& c, Index slot, Membership coming) {
   c.out.emit(replicated_log::MembershipChanged{stop_told_->membership, slot, false});
 }
 
+// A host knows only what it was told last. So a change that is still open is told again, unless it is void by
+// now.
+void MultiPaxos::tell_in_force(Context& c) {
+  c.out.emit(replicated_log::MembershipChanged{membership(), configurations_.back().index, true});
+  const auto open = std::exchange(stop_told_, std::nullopt);
+  if (const Vote* vote = open ? acceptor_.vote(open->index) : nullptr) notice_stop(c, {vote->value});
+}
+
 // Whether this change replaces others than those in force.
 bool MultiPaxos::is_void(const Entry& change) const {
   const auto decoded = codec::decode<Change>(change.payload);

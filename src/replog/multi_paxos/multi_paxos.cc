@@ -197,10 +197,7 @@ void MultiPaxos::decided_more(Context& c) {
   reported_.erase(reported_.begin(), reported_.upper_bound(configured_));
   next_ = std::max(next_, configured_.next());
   while (!proposals_.empty() && proposals_.front().last <= configured_) proposals_.pop_front();
-  if (stop_told_ && stop_told_->index <= configured_) {  // another value was chosen there
-    stop_told_.reset();
-    c.out.emit(replicated_log::MembershipChanged{membership(), configurations_.back().index, true});
-  }
+  if (stop_told_ && stop_told_->index <= configured_) tell_in_force(c);  // another value was chosen there
   emit_committed(c);
 }
 
@@ -234,8 +231,7 @@ void MultiPaxos::emit_committed(Context& c) {
     c.out.emit(replicated_log::Committed{std::move(values)});
     // Of one that is superseded already the host must not hear again.
     const Configuration& now = configurations_.back();
-    if (now.index < first || now.index > executed_) continue;
-    c.out.emit(replicated_log::MembershipChanged{now.membership, now.index, true});
+    if (now.index >= first && now.index <= executed_) tell_in_force(c);
   }
 }
 

@@ -216,6 +216,7 @@ class MultiPaxos {
   void notice_stop(Context& c, const std::vector<Entry>& values);
   [[nodiscard]] bool is_void(const Entry& change) const;
   void tell_coming(Context& c, Index slot, Membership coming);
+  void tell_in_force(Context& c);
   void take_effect(Context& c, Configuration next);
   void take_up(Context& c);
   [[nodiscard]] bool awaits_take_up() const;

@@ -55,7 +55,7 @@ void MultiPaxos::finish_restore(Context& c) {
   executed_ = restoring_->meta.index;
   c.out.emit(replicated_log::Restore{restoring_->meta});
   restoring_.reset();
-  c.out.emit(replicated_log::MembershipChanged{membership(), configurations_.back().index, true});
+  tell_in_force(c);
   decided_more(c);
   if (fault_.empty() && !leader_.none()) learn(c, leader_);
 }
