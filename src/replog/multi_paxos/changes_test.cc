@@ -195,5 +195,22 @@ TEST(MultiPaxosChanges, AStateDoesNotHideTheNextChangeFromTheHost) {
   EXPECT_THAT(node.told<rl::MembershipChanged>().back().membership.voters(), ElementsAre(n4, n5));
 }
 
+TEST(MultiPaxosChanges, ARemovedLeaderThatCanNotCatchUpIsNotFollowedForEver) {
+  World world(1, {}, with_learners({1, 2, 3}, {n4}), 0);
+  lead_by_1(world);
+  change_without_2_and_3(world, {1, 2, 4});
+  world.cluster.run_for(50ms);
+  world.reconfigure(n1, {1, 4});
+  world.propose(n1, "a");
+  world.cluster.run_for(70ms);
+  for (const NodeId id : {n1, n4}) world.snapshot(id);
+  ASSERT_EQ(world.at(n4).acceptor().base(), Index(3));
+  ASSERT_TRUE(world.cluster.run_until([&] { return world.at(n2).phase() == Phase::leading; }, 1s));
+  world.cluster.drop = nullptr;
+  ASSERT_TRUE(world.cluster.run_until([&] { return world.at(n1).leader() == n2; }, 1s));
+  world.insist("b", n1);
+  EXPECT_TRUE(world.settle({n1, n4}, 5s));
+}
+
 }  // namespace
 }  // namespace quorate::multi_paxos

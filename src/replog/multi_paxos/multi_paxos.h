@@ -206,6 +206,7 @@ class MultiPaxos {
 
   // snapshots.cc
   void offer_snapshot(Context& c, NodeId to);
+  void depose(Context& c, NodeId removed);
   void ask(Context& c, replicated_log::SnapshotAvailable& request);
   void ask(Context& c, replicated_log::SnapshotReceived& request);
   void ask(Context& c, replicated_log::SnapshotDelivered& request);

@@ -24,8 +24,17 @@ void MultiPaxos::ask(Context& /*c*/, replicated_log::SnapshotAvailable& request)
 
 // One at a time for each node; how it ended is told by SnapshotDelivered.
 void MultiPaxos::offer_snapshot(Context& c, NodeId to) {
-  if (membership().find(to) == nullptr || restoring_ || !snapshots_under_way_.insert(to).second) return;
+  if (membership().find(to) == nullptr) return depose(c, to);
+  if (restoring_ || !snapshots_under_way_.insert(to).second) return;
   c.out.emit(replicated_log::SendSnapshot{to, acceptor_.highest_round()});
+}
+
+// A leader that was removed is brought no state. One that needs a state never gets on, and its heartbeats
+// would keep all from electing another. A promise to nobody pre-empts it.
+void MultiPaxos::depose(Context& c, NodeId removed) {
+  if (removed != leader_) return;
+  acceptor_.promise({acceptor_.highest_round().next(), NodeId()});
+  set_leader(c, NodeId());
 }
 
 void MultiPaxos::ask(Context& /*c*/, replicated_log::SnapshotDelivered& request) {
