@@ -104,16 +104,15 @@ int restore_snapshot(const Command& command, const CLI::App& app, const RestoreO
                                           .incomplete = options.incomplete,
                                           .passed_revisions = options.bump_revision});
   if (!done) throw Failure{kError, done.error()};
-  const auto identity = server::first_identity(config);
   if (command.format() == Format::json) {
     print(fmt::format(
         "{{\"path\":{},\"data\":{},\"member_id\":{},\"cluster_id\":{},\"revision\":{},\"index\":{}}}\n",
-        json_string(options.path), json_string(config.data), identity.node.value, identity.cluster.value,
-        revision, done->index.value));
+        json_string(options.path), json_string(config.data), config.id.value, done->cluster.value, revision,
+        done->index.value));
   } else {
     const auto what = status.flaw.empty() ? "" : " (what was there of it: " + status.flaw + ")";
     print(fmt::format("Restored revision {}{} to {}, as member {} of cluster {}\n", revision, what,
-                      config.data, hex(identity.node.value), hex(identity.cluster.value)));
+                      config.data, hex(config.id.value), hex(done->cluster.value)));
     if (config.members.size() > 1) {
       print(fmt::format("Do the same for each of the {} members, from the same file; then start them.\n",
                         config.members.size()));

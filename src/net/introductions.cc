@@ -4,6 +4,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "core/beginning.h"
 #include "core/id_text.h"
 #include "net/peer.h"
 #include "net/peers.h"
@@ -16,6 +17,13 @@ std::optional<Refuse> Peers::objection(const Hello& hello) const {
     return refuse(Refusal::version, "this node speaks peer protocol version " +
                                         std::to_string(protocol_version) + ", the other " +
                                         std::to_string(hello.version));
+  }
+  if (began_differently(hello.cluster, config_.cluster)) {
+    return refuse(Refusal::cluster,
+                  "nodes " + to_hex(config_.self) + " and " + to_hex(hello.from) +
+                      " began from different states: they were not restored from the same snapshot. If a "
+                      "majority serves the right data, remove the other member and add it again, empty. Else "
+                      "restore all members from one file");
   }
   if (hello.cluster != config_.cluster) {
     return refuse(Refusal::cluster, "cluster id " + to_hex(hello.cluster) + " instead of this node's " +

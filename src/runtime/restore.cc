@@ -3,10 +3,12 @@
 #include <filesystem>
 #include <utility>
 
+#include "core/beginning.h"
 #include "replica/state.h"
 #include "replica/state_inspection.h"
 #include "runtime/keyspace.h"
 #include "storage/backup.h"
+#include "storage/crc32c.h"
 #include "storage/posix_disk.h"
 #include "storage/transaction.h"
 #include "storage/wal.h"
@@ -103,12 +105,12 @@ std::expected<std::pair<SnapshotMeta, Restored>, std::string> make_state(const s
   return std::pair(meta, *filled);
 }
 
-Step make_log(const std::string& path, const RestoreConfig& config, const SnapshotMeta& meta) {
+Step make_log(const std::string& path, const RestoreConfig& config, ClusterId cluster,
+              const SnapshotMeta& meta) {
   auto disk = storage::open_directory(path);
   if (!disk) return std::unexpected(disk.error().what);
-  auto log = storage::Wal::open(**disk, {.segment_bytes = config.segment_bytes,
-                                         .cluster = config.identity.cluster,
-                                         .node = config.identity.node});
+  auto log = storage::Wal::open(
+      **disk, {.segment_bytes = config.segment_bytes, .cluster = cluster, .node = config.identity.node});
   if (!log) return std::unexpected(log.error().what);
   auto writes = (config.runs ? config.runs->begin_with : config.begin_with)(meta);
   if (config.runs) {
@@ -120,16 +122,31 @@ Step make_log(const std::string& path, const RestoreConfig& config, const Snapsh
   return {};
 }
 
-std::expected<Restored, std::string> make(const fs::path& part, const RestoreConfig& config) {
-  auto state = make_state((part / "state" / config.keyspace).string(), config);
-  if (!state) return std::unexpected(state.error());
-  const fs::path log_path = config.log_directory.empty() ? part / "log" : fs::path(config.log_directory);
-  if (auto log = make_log(log_path.string(), config, state->first); !log) return std::unexpected(log.error());
+// The states come first, because the log names the cluster, whose id depends on them.
+std::expected<Restored, std::string> make(const fs::path& part, std::span<const RestoreConfig> keyspaces) {
+  Restored restored;
+  std::vector<SnapshotMeta> states;
+  std::uint32_t checksum = 0;
+  for (const auto& config : keyspaces) {
+    auto state = make_state((part / "state" / config.keyspace).string(), config);
+    if (!state) return std::unexpected(state.error());
+    const SnapshotMeta& meta = states.emplace_back(std::move(state->first));
+    checksum =
+        storage::crc32c(config.keyspace + " " + to_string(meta.index) + " " + meta.digest.str(), checksum);
+    restored = state->second;
+  }
+  const RestoreConfig& node = keyspaces.front();
+  restored.cluster = begun_from(node.identity.cluster, checksum);
+  const fs::path log_path = node.log_directory.empty() ? part / "log" : fs::path(node.log_directory);
+  for (std::size_t i = 0; i < keyspaces.size(); ++i) {
+    if (auto log = make_log(log_path.string(), keyspaces[i], restored.cluster, states[i]); !log)
+      return std::unexpected(log.error());
+  }
   for (const auto& name : {part / "state", part}) {
     if (auto synced = storage::sync_directory_at(name.string()); !synced)
       return std::unexpected(synced.error().what);
   }
-  return state->second;
+  return restored;
 }
 
 Step clear_the_way(const fs::path& directory) {
@@ -194,13 +211,14 @@ std::expected<Restored, std::string> restore_keyspaces(std::span<const RestoreCo
   std::error_code error;
   fs::create_directories(part / "state", error);
   if (error) return std::unexpected("mkdir " + part.string() + ": " + error.message());
-  auto made = make(part, config);
-  for (std::size_t i = 1; made && i < keyspaces.size(); ++i) made = make(part, keyspaces[i]);
+  auto made = make(part, keyspaces);
   if (!made) {
     fs::remove_all(part, error);  // the directory is as it was
     return made;
   }
-  if (auto placed = put_in_place(**disk, directory, config.identity); !placed)
+  Identity identity = config.identity;
+  identity.cluster = made->cluster;
+  if (auto placed = put_in_place(**disk, directory, identity); !placed)
     return std::unexpected(placed.error());
   return made;
 }

@@ -20,13 +20,14 @@ namespace quorate::runtime {
 struct Restored {
   Index index;  // the state's, which the new log begins behind
   std::uint64_t rows = 0;
+  ClusterId cluster{};  // the node's, which depends on the state (core/beginning.h)
 };
 
 struct RestoreConfig {
   std::string backup;         // the file; as storage::BackupWriter makes it, unless there is `fill`
   std::string directory;      // of data; holds no node yet
   std::string log_directory;  // empty: below the data directory; else it must be empty itself
-  Identity identity;          // with all first members
+  Identity identity;          // with all first members, and the id of the cluster if it began empty
   std::string keyspace;       // the name
   replicated_log::Begin begin_with = nullptr;  // the protocol's, for programs that have no Descriptor of it
   std::function<std::unique_ptr<models::Model>()> model;

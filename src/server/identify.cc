@@ -10,6 +10,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "core/beginning.h"
 #include "core/codec.h"
 #include "core/id_text.h"
 #include "net/join.h"
@@ -144,21 +145,23 @@ class Joining {
   std::optional<std::chrono::steady_clock::time_point> refused_since_;
 };
 
-// Whether any of the members can be reached and knows that this one, which holds nothing, took part before;
-// nothing if none can be reached.
-std::optional<bool> took_part(const Config& config, const runtime::Identity& identity,
-                              const std::shared_ptr<tls::Context>& dial_tls) {
-  bool reached = false;
+// What the members tell one that holds nothing. A later value outweighs an earlier one.
+enum class Heard : std::uint8_t { nothing, is_new, restored, took_part };
+
+Heard ask_about_self(const Config& config, const runtime::Identity& identity,
+                     const std::shared_ptr<tls::Context>& dial_tls) {
+  Heard heard = Heard::nothing;
   for (const auto& answer : ask_members(config, identity.node, 2s, dial_tls)) {
     if (!answer) {
       spdlog::debug("asking whether this member took part before: {}", answer.error());
       continue;
     }
-    if (answer->cluster != identity.cluster) continue;
-    if (answer->you == identity.node && answer->started) return true;
-    reached = true;
+    const bool restored = began_differently(answer->cluster, identity.cluster);
+    if (answer->cluster != identity.cluster && !restored) continue;
+    if (answer->you == identity.node && answer->started) return Heard::took_part;
+    heard = std::max(heard, restored ? Heard::restored : Heard::is_new);
   }
-  return reached ? std::optional(false) : std::nullopt;
+  return heard;
 }
 
 // Nobody can tell when nobody is there, and somebody has to begin. But who has an identity and nothing else
@@ -168,9 +171,13 @@ Identified unless_started_before(const Config& config, runtime::Identity identit
                                  const std::shared_ptr<tls::Context>& dial_tls) {
   const auto begun = std::chrono::steady_clock::now();
   for (bool told = false;; std::this_thread::sleep_for(300ms)) {
-    const auto answer = took_part(config, identity, dial_tls);
-    if (answer && *answer) return started_before(config, identity.node);
-    const bool asks_on = !answer && kept && config.members.size() > 1 &&
+    const Heard heard = ask_about_self(config, identity, dial_tls);
+    if (heard == Heard::took_part) return started_before(config, identity.node);
+    if (heard == Heard::restored && !kept) {
+      spdlog::info("other members began from a snapshot: this one gets the state from them");
+      return Joining(config, dial_tls).run();
+    }
+    const bool asks_on = heard == Heard::nothing && kept && config.members.size() > 1 &&
                          (identity.initial.empty() || std::chrono::steady_clock::now() - begun < 10s);
     if (!asks_on) return identity;
     if (!std::exchange(told, true))

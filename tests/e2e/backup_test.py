@@ -8,9 +8,11 @@ import sys
 import tempfile
 
 from cluster import QUORATE, Cluster, Gateway, free_port, run, stop, wait_for
+from members import Member, Site, started
 
 TEMPORARY = tempfile.mkdtemp(prefix='quorate-e2e-')
 BACKUP = os.path.join(TEMPORARY, 'backup.db')
+LATER = os.path.join(TEMPORARY, 'later.db')
 
 
 def quorate(*arguments, endpoint=None, fails=False):
@@ -79,6 +81,7 @@ def make_backup():
         quorate('put', '--lease', lease, 'leased', 'v', endpoint=endpoint)
         quorate('snapshot', 'save', BACKUP, endpoint=endpoint)
         quorate('put', 'key07', 'behind the backup', endpoint=endpoint)
+        quorate('snapshot', 'save', LATER, endpoint=endpoint)
     finally:
         old.end()
 
@@ -147,6 +150,37 @@ def by_etcds_flags():
     assert 'already' in complaint and data in complaint, complaint
 
 
+def restore(member: Member, *words: str) -> None:
+    quorate('snapshot', 'restore', *words, *member.identity())
+
+
+def members_from_different_states_refuse_each_other() -> None:
+    for words in ([LATER], [BACKUP, '--bump-revision=100', '--mark-compacted']):
+        with Site() as site:
+            odd, *others = site.members('n', 3)
+            restore(odd, *words)
+            for member in others:
+                restore(member, BACKUP)
+            odd.start()
+            for member in (odd, *started(others)):
+                wait_for('the refusal', lambda m=member: 'began from different states' in m.log())
+            assert others[0].revision() == 54
+            assert 'leader' not in odd.call('maintenance/status')
+
+
+def an_empty_member_gets_the_restored_state_once() -> None:
+    with Site() as site:
+        empty, *others = site.members('n', 3)
+        for member in others:
+            restore(member, BACKUP)
+        started(others)
+        assert started([empty])[0].records() == others[0].records()
+        empty.kill()
+        shutil.rmtree(empty.data)
+        empty.start()
+        assert empty.process and empty.process.wait(60) == 1 and 'already been bootstrapped' in empty.log()
+
+
 def what_is_in_it():
     status = json.loads(quorate('snapshot', 'status', BACKUP, '--json'))
     assert status['revision'] == 54 and status['totalKey'] > 53, status  # a row for each change, and others
@@ -174,7 +208,8 @@ def main():
     try:
         make_backup()
         return run([what_is_in_it, damage_is_named, by_etcds_flags, raft_goes_on_from_a_backup,
-                    paxos_goes_on_from_a_backup])
+                    paxos_goes_on_from_a_backup, members_from_different_states_refuse_each_other,
+                    an_empty_member_gets_the_restored_state_once])
     finally:
         if not os.environ.get('KEEP'):
             shutil.rmtree(TEMPORARY, ignore_errors=True)
