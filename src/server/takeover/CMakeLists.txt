@@ -7,4 +7,4 @@ quorate_library(takeover
     zookeeper_import.cc
   DEPENDS quorate_core quorate_storage quorate_etcd_exchange quorate_etcd_api quorate_server quorate_zookeeper_files)
 quorate_seldom_runs(quorate_takeover)
-quorate_test(takeover SOURCES accepted_test.cc DEPENDS quorate_core)
+quorate_test(takeover SOURCES accepted_test.cc etcd_log_test.cc DEPENDS quorate_takeover)

@@ -74,7 +74,12 @@ class Reading {
       const auto bytes = fits ? (*file)->read(at + length_bytes, size + filling) : std::string();
       if (!bytes) return std::unexpected(bytes.error().what);
       Record record;
-      if (!fits || !parse(std::string_view(*bytes).substr(0, size), record) || !take(record)) {
+      const bool parsed = fits && parse(std::string_view(*bytes).substr(0, size), record);
+      if (parsed && !continues(record)) {
+        return std::unexpected(path.string() +
+                               ": it does not continue the file before it. A file is missing, or cut off");
+      }
+      if (!parsed || !take(record)) {
         if (last && (!fits || is_torn(*bytes, at + length_bytes))) return {};
         return std::unexpected(path.string() + ": it is damaged at byte " + std::to_string(at));
       }
@@ -84,15 +89,27 @@ class Reading {
 
   std::expected<EtcdLog, std::string> finish(const std::string& directory) {
     if (log_.node.none()) return std::unexpected(directory + ": the log names no member");
-    if (!log_.entries.empty() && log_.entries.front().index != from_.next())
-      return std::unexpected(directory + ": entries are missing between " + to_string(from_) + " and " +
-                             to_string(log_.entries.front().index));
+    Index last = from_;
+    const auto missing_before = [&](Index index) {
+      return std::unexpected(directory + ": entries are missing between " + to_string(last) + " and " +
+                             to_string(index));
+    };
+    for (const auto& entry : log_.entries) {
+      if (entry.index != last.next()) return missing_before(entry.index);
+      last = entry.index;
+    }
+    if (last < log_.end.index) return missing_before(log_.end.index.next());
     return std::move(log_);
   }
 
  private:
+  // A file begins with the checksum of those before it. etcd deletes the oldest, so the first may have any.
+  [[nodiscard]] bool continues(const Record& record) const {
+    return record.kind != Kind::checksum || checksum_ == 0 || record.checksum == checksum_;
+  }
+
   bool take(const Record& record) {
-    if (record.kind == Kind::checksum) {  // at the beginning of a file: that of the ones before
+    if (record.kind == Kind::checksum) {
       checksum_ = record.checksum;
       return true;
     }
@@ -110,12 +127,20 @@ class Reading {
       log_.node = NodeId(numbers[1]);
       log_.cluster = ClusterId(numbers[2]);
     }
-    if (record.kind == Kind::snapshot) log_.end = std::max(log_.end, {Epoch(numbers[2]), Index(numbers[1])});
+    if (record.kind == Kind::snapshot) snapshot({Epoch(numbers[2]), Index(numbers[1])});
     return fields.ok();
   }
 
   static void drop_from(std::deque<EtcdEntry>& entries, Index index) {
     while (!entries.empty() && entries.back().index >= index) entries.pop_back();
+  }
+
+  // One that is ahead of the log came from a leader, and replaces the log.
+  void snapshot(EtcdLog::End end) {
+    if (end <= log_.end) return;
+    log_.end = end;
+    drop_from(log_.entries, end.index);
+    drop_from(log_.changes, end.index);
   }
 
   // One takes the place of those that stood there and behind: another leader knew better.
