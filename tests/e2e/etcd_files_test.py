@@ -14,6 +14,7 @@ import tarfile
 import tempfile
 
 from cluster import QUORATE, ROOT, Gateway, free_port, run, stop, wait_for
+from members import DEBIAN_ETCD, Site, started
 
 TEMPORARY = tempfile.mkdtemp(prefix='quorate-e2e-')
 FIXTURE = os.path.join(TEMPORARY, 'etcd')
@@ -193,13 +194,22 @@ def started_on_etcds_directory_it_tells_the_way():
     assert os.path.exists(os.path.join(member.data, 'member', 'snap', 'db')), 'the way back'
 
 
+def a_running_etcd_is_noticed() -> None:
+    with Site() as site:
+        [etcd] = started(site.members('etcd', 1, DEBIAN_ETCD))
+        words = ['import', 'etcd', etcd.data, '--to', site.folder / 'state.db']
+        assert 'Stop etcd' in quorate(*words, fails=True)
+        etcd.kill()
+        quorate(*words)
+
+
 def main():
     try:
         with tarfile.open(os.path.join(ROOT, 'tests', 'fixtures', 'etcd-3.4.tar.xz')) as archive:
             archive.extractall(FIXTURE)
         return run([what_etcd_saved_is_restored, etcd_takes_what_is_saved_here, revisions_may_be_passed,
                     a_copy_of_the_store_has_no_checksum, the_members_data_are_taken_over, a_minority_is_told,
-                    started_on_etcds_directory_it_tells_the_way])
+                    started_on_etcds_directory_it_tells_the_way, a_running_etcd_is_noticed])
     finally:
         if not os.environ.get('KEEP'):
             shutil.rmtree(TEMPORARY, ignore_errors=True)

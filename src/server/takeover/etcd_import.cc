@@ -1,12 +1,17 @@
 #include "server/takeover/etcd_import.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <charconv>
+#include <cstdio>
 #include <filesystem>
 #include <memory>
 #include <optional>
 #include <set>
+#include <system_error>
 #include <utility>
+
+#include <sys/file.h>
 
 #include "api/etcd/password.h"
 #include "core/codec.h"
@@ -33,15 +38,29 @@ using Done = std::expected<void, std::string>;
 
 constexpr std::size_t piece_bytes = 1U << 20U;
 
+using Lock = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
+
 // What one member had.
 struct Source {
   std::string directory;
+  Lock lock{nullptr, std::fclose};
   std::unique_ptr<storage::File> file;
   std::optional<storage::bolt::Reader> store;
   Index applied;  // by the store
   std::set<NodeId> voters;
   EtcdLog log;
 };
+
+// etcd locks its store while it runs. This lock also keeps it from starting during the import.
+Done lock_store(Source& source, const fs::path& path) {
+  source.lock.reset(std::fopen(path.c_str(), "re"));
+  if (source.lock && ::flock(::fileno(source.lock.get()), LOCK_SH | LOCK_NB) == 0) return {};
+  const std::error_code error(errno, std::generic_category());
+  if (error == std::errc::operation_would_block)
+    return std::unexpected(source.directory +
+                           ": etcd still runs on it, for member/snap/db is locked. Stop etcd first");
+  return std::unexpected("lock " + path.string() + ": " + error.message());
+}
 
 Done open_store(Source& source, const fs::path& path) {
   auto file = storage::open_to_read(path.string());
@@ -141,6 +160,7 @@ std::expected<Source, std::string> open_source(const std::string& directory) {
                            (member / "wal").string());
   Source source;
   source.directory = directory;
+  if (auto locked = lock_store(source, snapshots / "db"); !locked) return std::unexpected(locked.error());
   if (auto opened = open_store(source, snapshots / "db"); !opened) return std::unexpected(opened.error());
   if (const auto received = received_store(snapshots, source.applied)) {
     if (auto opened = open_store(source, *received); !opened) return std::unexpected(opened.error());
