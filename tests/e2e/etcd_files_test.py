@@ -12,6 +12,7 @@ import subprocess
 import sys
 import tarfile
 import tempfile
+import time
 
 from cluster import QUORATE, ROOT, Gateway, free_port, run, stop, wait_for
 from members import DEBIAN_ETCD, Site, started
@@ -203,13 +204,32 @@ def a_running_etcd_is_noticed() -> None:
         quorate(*words)
 
 
+def rejected_members_do_not_count() -> None:
+    """Both where etcd's store shows the outcome, and where only its log has the change."""
+    with Site() as site:
+        [etcd] = started(site.members('etcd', 1, DEBIAN_ETCD, ['--strict-reconfig-check=false']))
+        early, spare = site.folder / 'early.db', f'http://127.0.0.1:{free_port()}'
+        etcd.verb('snapshot', 'save', early)
+        learner = etcd.call('cluster/member/add', peerURLs=[spare], isLearner=True)['member']['ID']
+        time.sleep(1)  # an id is a hash of the URLs and the second
+        for url in (etcd.peer, spare):
+            assert 'Peer URLs already exists' in etcd.post('cluster/member/add', {'peerURLs': [url]})['message']
+        etcd.call('cluster/member/remove', ID=learner)
+        etcd.call('cluster/member/add', peerURLs=[f'http://127.0.0.1:{free_port()}'])
+        stop(etcd.process)
+        for name in ('store.db', 'log.db'):
+            taken = json.loads(quorate('import', 'etcd', etcd.data, '--to', site.folder / name, '--json'))
+            assert (taken['members'], taken['found']) == (2, 1), taken
+            shutil.copy(early, etcd.data / 'member/snap/db')
+
+
 def main():
     try:
         with tarfile.open(os.path.join(ROOT, 'tests', 'fixtures', 'etcd-3.4.tar.xz')) as archive:
             archive.extractall(FIXTURE)
         return run([what_etcd_saved_is_restored, etcd_takes_what_is_saved_here, revisions_may_be_passed,
                     a_copy_of_the_store_has_no_checksum, the_members_data_are_taken_over, a_minority_is_told,
-                    started_on_etcds_directory_it_tells_the_way, a_running_etcd_is_noticed])
+                    started_on_etcds_directory_it_tells_the_way, a_running_etcd_is_noticed, rejected_members_do_not_count])
     finally:
         if not os.environ.get('KEEP'):
             shutil.rmtree(TEMPORARY, ignore_errors=True)

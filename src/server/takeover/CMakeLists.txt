@@ -3,8 +3,9 @@ quorate_library(takeover
   SOURCES
     etcd_import.cc
     etcd_log.cc
+    etcd_members.cc
     new_cluster.cc
     zookeeper_import.cc
-  DEPENDS quorate_core quorate_storage quorate_etcd_exchange quorate_etcd_api quorate_server quorate_zookeeper_files)
+  DEPENDS boost_json quorate_core quorate_storage quorate_etcd_exchange quorate_etcd_api quorate_server quorate_zookeeper_files)
 quorate_seldom_runs(quorate_takeover)
 quorate_test(takeover SOURCES accepted_test.cc etcd_log_test.cc DEPENDS quorate_takeover)

@@ -20,8 +20,8 @@
 #include "models/etcd/exchange/snapshot_writer.h"
 #include "models/etcd/exchange/store_reader.h"
 #include "models/etcd/store.h"
-#include "models/etcd/wire.h"
 #include "server/takeover/etcd_log.h"
+#include "server/takeover/etcd_members.h"
 #include "storage/posix_disk.h"
 #include "storage/rocks_engine.h"
 #include "storage/seal.h"
@@ -32,7 +32,6 @@ namespace {
 
 namespace fs = std::filesystem;
 namespace exchange = models::etcd::exchange;
-namespace wire = models::etcd::wire;
 
 using Done = std::expected<void, std::string>;
 
@@ -91,62 +90,6 @@ std::optional<fs::path> received_store(const fs::path& snapshots, Index newer_th
   return newest;
 }
 
-// raftpb.ConfChange: a voter comes, or goes, or comes as a learner.
-void change_members(std::string_view change, std::set<NodeId>& voters) {
-  enum : std::int64_t { add = 0, remove = 1, add_learner = 3 };
-  std::int64_t kind = 0;
-  NodeId node;
-  wire::Fields fields(change);
-  while (fields.next()) {
-    if (fields.is(2, wire::Type::varint)) kind = fields.integer();
-    if (fields.is(3, wire::Type::varint)) node = NodeId(static_cast<std::uint64_t>(fields.integer()));
-  }
-  if (kind == add) voters.insert(node);
-  if (kind == remove || kind == add_learner) voters.erase(node);
-}
-
-// The voters by a snapshot of the log, a snappb.Snapshot around a raftpb.Snapshot, and its index. What of the
-// store is in it is of etcd's second version.
-std::pair<Index, std::set<NodeId>> told_by_snapshot(const fs::path& path) {
-  const auto inner = [](std::string_view message, std::uint32_t field) {
-    std::string_view found;
-    wire::Fields fields(message);
-    while (fields.next()) {
-      if (fields.is(field, wire::Type::bytes)) found = fields.bytes();
-    }
-    return fields.ok() ? found : std::string_view();
-  };
-  const auto file = storage::open_to_read(path.string());
-  const auto size = file ? (*file)->size() : storage::IoResult<std::uint64_t>(0);
-  const auto all = size ? (*file)->read(0, *size) : storage::IoResult<std::string>();
-  std::pair<Index, std::set<NodeId>> told;
-  if (!all) return told;
-  const std::string_view metadata = inner(inner(*all, 2), 2);
-  wire::Fields fields(metadata);
-  while (fields.next()) {
-    if (fields.is(2, wire::Type::varint)) told.first = Index(static_cast<std::uint64_t>(fields.integer()));
-  }
-  wire::Fields members(inner(metadata, 1));
-  while (members.next()) {
-    if (members.is(1, wire::Type::varint))
-      told.second.insert(NodeId(static_cast<std::uint64_t>(members.integer())));
-  }
-  return told;
-}
-
-// Whose votes count at the end of the log: the newest snapshot tells, and what the log has behind it.
-std::set<NodeId> voters_of(const fs::path& snapshots, const EtcdLog& log) {
-  std::pair<Index, std::set<NodeId>> newest;
-  std::error_code error;
-  for (fs::directory_iterator it(snapshots, error), end; !error && it != end; it.increment(error)) {
-    if (it->path().extension() == ".snap") newest = std::max(newest, told_by_snapshot(it->path()));
-  }
-  for (const auto& change : log.changes) {
-    if (change.index > newest.first) change_members(change.data, newest.second);
-  }
-  return std::move(newest.second);
-}
-
 std::expected<Source, std::string> open_source(const std::string& directory) {
   std::error_code error;
   fs::path member = fs::path(directory) / "member";
@@ -168,7 +111,9 @@ std::expected<Source, std::string> open_source(const std::string& directory) {
   auto log = read_etcd_log((member / "wal").string(), source.applied);
   if (!log) return std::unexpected(log.error());
   source.log = std::move(*log);
-  source.voters = voters_of(snapshots, source.log);
+  auto voters = etcd_voters(snapshots, *source.store, source.applied, source.log);
+  if (!voters) return std::unexpected(directory + ": " + voters.error());
+  source.voters = std::move(*voters);
   return source;
 }
 
