@@ -16,6 +16,7 @@ namespace {
 
 struct ImportOptions {
   std::vector<std::string> directories;
+  std::string release;
   std::string to;
   RestoreOptions node;
 };
@@ -51,9 +52,13 @@ void warn_of_minority(const server::takeover::Imported& taken) {
       taken.found, taken.members, taken.from.c_str());
 }
 
-server::takeover::Imported save(const std::vector<std::string>& directories, const std::string& file) {
+server::takeover::Imported save(const ImportOptions& options, const std::string& file) {
+  const auto release = server::takeover::EtcdRelease::parse(options.release);
+  if (!release && !options.release.empty())
+    throw Failure{kBadArguments,
+                  "--etcd-version: give a release from 3.4 on with all three numbers, such as 3.5.21"};
   NewFile snapshot(file);
-  auto taken = server::takeover::import_etcd(directories, file + ".scratch",
+  auto taken = server::takeover::import_etcd(options.directories, release, file + ".scratch",
                                              [&](std::string_view bytes) { snapshot.write(bytes); });
   if (!taken) throw Failure{kIo, taken.error()};
   snapshot.publish();
@@ -64,7 +69,7 @@ server::takeover::Imported save(const std::vector<std::string>& directories, con
 int begin_node(const Command& command, const CLI::App& app, ImportOptions& options) {
   options.node.path = beside_the_node(options.node);
   const Removed afterwards(options.node.path);
-  (void)save(options.directories, options.node.path);
+  (void)save(options, options.node.path);
   return restore_snapshot(command, app, options.node);
 }
 
@@ -75,7 +80,7 @@ int import_from_etcd(const Command& command, const CLI::App& app, ImportOptions&
                   "snapshot (--to FILE)"};
   }
   if (options.to.empty()) return begin_node(command, app, options);
-  const auto taken = save(options.directories, options.to);
+  const auto taken = save(options, options.to);
   if (command.format() == Format::json) {
     print(fmt::format("{{\"path\":{},\"revision\":{},\"from\":{},\"members\":{},\"found\":{}}}\n",
                       json_string(options.to), taken.revision, json_string(taken.from), taken.members,
@@ -114,6 +119,9 @@ EXAMPLES
       &command.sub("etcd", "Take over from etcd.", [&] { return import_from_etcd(command, *app, options); });
   app->add_option("directory", options.directories, "its data directories (--data-dir)")->required();
   app->add_option("--to", options.to, "save a snapshot there")->type_name("FILE");
+  app->add_option("--etcd-version", options.release,
+                  "what etcd --version says; releases check different rights")
+      ->type_name("X.Y.Z");
   add_node_options(*app, options.node);
   add_zookeeper_import(command);
   return command.run(std::move(args));

@@ -14,7 +14,7 @@ import tarfile
 import tempfile
 import time
 
-from cluster import QUORATE, ROOT, Gateway, free_port, run, stop, wait_for
+from cluster import QUORATE, ROOT, Gateway, b64, free_port, run, stop, wait_for
 from members import DEBIAN_ETCD, Site, started
 
 TEMPORARY = tempfile.mkdtemp(prefix='quorate-e2e-')
@@ -223,13 +223,58 @@ def rejected_members_do_not_count() -> None:
             shutil.copy(early, etcd.data / 'member/snap/db')
 
 
+def rights_are_judged_as_the_release_did() -> None:
+    """Debian's etcd checks less than Quorate. All that it acknowledged is imported, and nothing that it refused."""
+    with Site() as site:
+        [etcd], [ours] = started(site.members('etcd', 1, DEBIAN_ETCD)), site.members('ours')
+        version, early = etcd.call('maintenance/status')['version'], site.folder / 'early.db'
+        etcd.enable_users()
+        etcd.call('auth/role/add', name='r')
+        etcd.call('auth/role/grant', name='r', perm={'permType': 'WRITE', 'key': b64('own')})
+        etcd.call('auth/user/add', name='ann', password='pw')
+        etcd.call('auth/user/grant', user='ann', role='r')
+        for lease in (1, 2):
+            etcd.call('lease/grant', ID=lease, TTL=600)
+        etcd.put('foreign', lease=1)
+        etcd.verb('snapshot', 'save', early)
+        etcd.log_in('ann', 'pw')
+        own, foreign = {'key': b64('own')}, {'request_put': {'key': b64('foreign')}}
+        etcd.call('kv/txn', success=[{'request_put': {**own, 'prev_kv': True}}])
+        etcd.call('kv/txn', success=[{'request_put': {**own, 'lease': 1}}])
+        assert 'denied' in etcd.post('lease/revoke', {'ID': 1})['message']
+        assert 'denied' in etcd.post('kv/txn', {'success': [foreign]})['message']
+        etcd.call('kv/txn', success=[{'request_txn': {'success': [foreign]}}])
+        assert 'code' not in etcd.post('lease/revoke', {'ID': 2}, '')
+        etcd.log_in()
+        records = etcd.records()
+
+        def take_over(*flags: str, fails: bool = False) -> str:
+            stop(etcd.process)
+            shutil.copy(early, etcd.data / 'member/snap/db')
+            return str(quorate('import', 'etcd', etcd.data, *flags, fails=fails))
+
+        to_file = ['--to', str(site.folder / 'state.db'), '--json']
+        complaint = take_over(*to_file, fails=True)
+        assert "by the user 'ann'" in complaint and '--etcd-version' in complaint, complaint
+        assert 'three numbers' in take_over(*to_file, '--etcd-version=3.4', fails=True)
+        for release, revision in (('3.4.41', 5), ('3.4.42', 4), ('3.6.10', 4), ('3.6.11', 2), ('3.7.0', 2)):
+            assert json.loads(take_over(*to_file, '--etcd-version', release))['revision'] == revision, release
+        take_over('--etcd-version', version, *ours.identity())
+        started([ours, etcd])[0].log_in()
+        assert ours.records() == records and ours.call('lease/leases')['leases'] == [{'ID': '1'}]
+        etcd.log_in()
+        etcd.call('auth/role/grant', name='r', perm={'permType': 'WRITE', 'range_end': 'AA=='})
+        assert "the role 'r' an empty key" in take_over(*to_file, '--etcd-version', version, fails=True)
+
+
 def main():
     try:
         with tarfile.open(os.path.join(ROOT, 'tests', 'fixtures', 'etcd-3.4.tar.xz')) as archive:
             archive.extractall(FIXTURE)
         return run([what_etcd_saved_is_restored, etcd_takes_what_is_saved_here, revisions_may_be_passed,
                     a_copy_of_the_store_has_no_checksum, the_members_data_are_taken_over, a_minority_is_told,
-                    started_on_etcds_directory_it_tells_the_way, a_running_etcd_is_noticed, rejected_members_do_not_count])
+                    started_on_etcds_directory_it_tells_the_way, a_running_etcd_is_noticed, rejected_members_do_not_count,
+                    rights_are_judged_as_the_release_did])
     finally:
         if not os.environ.get('KEEP'):
             shutil.rmtree(TEMPORARY, ignore_errors=True)

@@ -38,7 +38,8 @@ class Sequence:
     def __init__(self, site: Site, program: str, seed: int) -> None:
         self.site, self.requests = site, Requests(seed)
         self.etcd, self.ours = started(site.members('etcd', 1, program, QUICK_ELECTION) + site.members('ours'))
-        self.minor = int(self.etcd.call('maintenance/status')['version'].split('.')[1])
+        self.version = self.etcd.call('maintenance/status')['version']
+        self.minor = int(self.version.split('.')[1])
         self.tokens: dict[tuple[Member, str], str] = {}
         self.compacted = 1
         self.first_store = site.folder / 'first.db'
@@ -115,9 +116,10 @@ class Sequence:
         restored, imported, replayed = (self.site.members(name)[0] for name in ('restored', 'imported', 'replayed'))
         execute(tool, 'snapshot', 'restore', ours, *back.identity())
         execute(QUORATE, 'snapshot', 'restore', theirs, *restored.identity())
-        execute(QUORATE, 'import', 'etcd', self.etcd.data, *imported.identity())
+        take_over = [QUORATE, 'import', 'etcd', str(self.etcd.data), '--etcd-version', self.version]
+        execute(*take_over, *imported.identity())
         shutil.copy(self.first_store, self.etcd.data / 'member/snap/db')  # now everything comes from etcd's log
-        execute(QUORATE, 'import', 'etcd', self.etcd.data, *replayed.identity())
+        execute(*take_over, *replayed.identity())
         for member in started([back, restored, imported, replayed]):
             self.expect(member, state)
 

@@ -4,6 +4,7 @@ quorate_library(takeover
     etcd_import.cc
     etcd_log.cc
     etcd_members.cc
+    etcd_replay.cc
     new_cluster.cc
     zookeeper_import.cc
   DEPENDS boost_json quorate_core quorate_storage quorate_etcd_exchange quorate_etcd_api quorate_server quorate_zookeeper_files)

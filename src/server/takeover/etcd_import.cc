@@ -13,10 +13,8 @@
 
 #include <sys/file.h>
 
-#include "api/etcd/password.h"
-#include "core/codec.h"
 #include "models/etcd/etcd_model.h"
-#include "models/etcd/exchange/requests.h"
+#include "models/etcd/exchange/layout.h"
 #include "models/etcd/exchange/snapshot_writer.h"
 #include "models/etcd/exchange/store_reader.h"
 #include "models/etcd/store.h"
@@ -133,27 +131,25 @@ std::expected<std::vector<Source>, std::string> open_all(const std::vector<std::
   return sources;
 }
 
-Done apply_log(const Source& source, storage::Engine& engine) {
-  const auto model = models::etcd::EtcdModel::create();
-  model->open(engine);
-  const auto hash = [](const std::string& password) {
-    return api::etcd::hash_password(password, api::etcd::usual_password_cost).value_or("");
+// The store tells the oldest version among the members, with 0 for its patch number.
+std::expected<EtcdRelease, std::string> release_of(storage::bolt::Reader& store) {
+  EtcdRelease release;
+  const auto pair = [&](std::string_view, std::string_view key, std::string_view value) {
+    if (key == "clusterVersion") release.minor = EtcdRelease::parse(value).value_or(release).minor;
+    return Done();
   };
-  storage::Transaction txn(engine);
-  for (const auto& entry : source.log.entries) {
-    if (entry.of_members) continue;
-    const auto command = exchange::command_of(entry.data, hash);
-    if (!command) continue;
-    const auto result = codec::decode<models::etcd::Result>(model->apply(*command, txn));
-    if (result && result->error == models::etcd::Error::duplicate_key) {  // etcd has carried it out
-      return std::unexpected(
-          source.directory + ": entry " + to_string(entry.index) +
-          " of its log deletes and puts one key in one transaction. Start etcd, and take a snapshot instead");
-    }
-    model->committed(entry.index);
-  }
-  model->settle(txn);
-  return {};
+  const auto wanted = [](std::string_view name) { return name == exchange::bucket::cluster; };
+  if (const auto read = store.read(pair, wanted); !read) return std::unexpected(read.error());
+  return release;
+}
+
+Done apply_log(Source& source, std::optional<EtcdRelease> named, storage::Engine& engine) {
+  const auto told = release_of(*source.store);
+  if (!told) return std::unexpected(told.error());
+  if (named && named->minor < told->minor)
+    return std::unexpected("its data is of etcd 3." + std::to_string(told->minor) +
+                           ", which is newer than --etcd-version");
+  return replay_etcd_log(source.log.entries, named.value_or(*told), engine);
 }
 
 Done write_snapshot(const storage::Engine& engine, const EtcdLog::End& end,
@@ -174,14 +170,16 @@ Done write_snapshot(const storage::Engine& engine, const EtcdLog::End& end,
   return {};
 }
 
-std::expected<Imported, std::string> take(Source& source, const std::string& scratch,
+std::expected<Imported, std::string> take(Source& source, std::optional<EtcdRelease> release,
+                                          const std::string& scratch,
                                           const std::function<void(std::string_view)>& write) {
   storage::RocksHome home(scratch);
   const auto engine = home.create_staging();
   if (!engine) return std::unexpected(engine.error().what);
   const auto taken = exchange::take_store(*source.store, **engine);
   if (!taken) return std::unexpected(source.directory + ": " + taken.error());
-  if (auto applied = apply_log(source, **engine); !applied) return std::unexpected(applied.error());
+  if (auto applied = apply_log(source, release, **engine); !applied)
+    return std::unexpected(source.directory + ": " + applied.error());
   if (const auto failure = (*engine)->failure()) return std::unexpected(failure->what);
   if (auto written = write_snapshot(**engine, source.log.end, write); !written)
     return std::unexpected(written.error());
@@ -193,13 +191,14 @@ std::expected<Imported, std::string> take(Source& source, const std::string& scr
 }  // namespace
 
 std::expected<Imported, std::string> import_etcd(const std::vector<std::string>& directories,
+                                                 std::optional<EtcdRelease> release,
                                                  const std::string& scratch,
                                                  const std::function<void(std::string_view)>& write) {
   auto sources = open_all(directories);
   if (!sources) return std::unexpected(sources.error());
   Source& elected =
       *std::ranges::max_element(*sources, {}, [](const Source& source) { return source.log.end; });
-  auto imported = take(elected, scratch, write);
+  auto imported = take(elected, release, scratch, write);
   std::error_code ignored;
   fs::remove_all(scratch, ignored);
   if (!imported) return imported;

@@ -6,9 +6,12 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "server/takeover/etcd_replay.h"
 
 namespace quorate::server::takeover {
 
@@ -22,9 +25,9 @@ struct Imported {
 
 // Of several members' directories it is the history of the one whom the others would elect: where they are a
 // majority, all that was ever acknowledged is in it. `scratch` names a directory that is made, and removed
-// again; `write` is given the snapshot, in order.
+// again; `write` is given the snapshot, in order. `release` is the one that wrote the logs, if that is known.
 [[nodiscard]] std::expected<Imported, std::string> import_etcd(
-    const std::vector<std::string>& directories, const std::string& scratch,
-    const std::function<void(std::string_view)>& write);
+    const std::vector<std::string>& directories, std::optional<EtcdRelease> release,
+    const std::string& scratch, const std::function<void(std::string_view)>& write);
 
 }  // namespace quorate::server::takeover
