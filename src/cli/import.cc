@@ -16,6 +16,7 @@ namespace {
 
 struct ImportOptions {
   std::vector<std::string> directories;
+  std::vector<std::string> logs;
   std::string release;
   std::string to;
   RestoreOptions node;
@@ -52,13 +53,22 @@ void warn_of_minority(const server::takeover::Imported& taken) {
       taken.found, taken.members, taken.from.c_str());
 }
 
+std::vector<server::takeover::EtcdDirectory> etcd_directories(const ImportOptions& options) {
+  if (!options.logs.empty() && options.logs.size() != options.directories.size())
+    throw Failure{kBadArguments, "give a --log-dir for each data directory, in the same order, or none"};
+  std::vector<server::takeover::EtcdDirectory> all;
+  for (std::size_t i = 0; i < options.directories.size(); ++i)
+    all.push_back({options.directories[i], options.logs.empty() ? "" : options.logs[i]});
+  return all;
+}
+
 server::takeover::Imported save(const ImportOptions& options, const std::string& file) {
   const auto release = server::takeover::EtcdRelease::parse(options.release);
   if (!release && !options.release.empty())
     throw Failure{kBadArguments,
                   "--etcd-version: give a release from 3.4 on with all three numbers, such as 3.5.21"};
   NewFile snapshot(file);
-  auto taken = server::takeover::import_etcd(options.directories, release, file + ".scratch",
+  auto taken = server::takeover::import_etcd(etcd_directories(options), release, file + ".scratch",
                                              [&](std::string_view bytes) { snapshot.write(bytes); });
   if (!taken) throw Failure{kIo, taken.error()};
   snapshot.publish();
@@ -118,6 +128,7 @@ EXAMPLES
   app =
       &command.sub("etcd", "Take over from etcd.", [&] { return import_from_etcd(command, *app, options); });
   app->add_option("directory", options.directories, "its data directories (--data-dir)")->required();
+  app->add_option("--log-dir", options.logs, "their --wal-dir, if etcd had one")->type_name("DIR");
   app->add_option("--to", options.to, "save a snapshot there")->type_name("FILE");
   app->add_option("--etcd-version", options.release,
                   "what etcd --version says; releases check different rights")

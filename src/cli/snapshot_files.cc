@@ -36,8 +36,10 @@ server::BackupStatus status_of(const std::string& path, bool checked = true) {
 }  // namespace
 
 server::Config configuration(const RestoreOptions& options) {
+  auto flags = options.flags;
+  flags.peer_tls.automatic = true;  // peer URLs may be https; certificates are the server's business
   auto config = options.config.empty()
-                    ? server::from_etcd_flags(options.flags)
+                    ? server::from_etcd_flags(flags)
                     : server::read_config(options.config, known_protocols(), server::data_model_names());
   if (!config) throw Failure{kBadArguments, config.error()};
   return std::move(*config);

@@ -12,6 +12,7 @@
 #include "storage/posix_disk.h"
 #include "storage/transaction.h"
 #include "storage/wal.h"
+#include "storage/wal_format.h"
 
 namespace quorate::runtime {
 namespace {
@@ -165,10 +166,18 @@ Step clear_the_way(const fs::path& directory) {
   return {};
 }
 
+// Other files may stay: a node that takes over from etcd has the same --wal-dir.
 Step check_log_directory(const std::string& path) {
+  namespace wal = storage::wal;
   std::error_code error;
-  if (path.empty() || !fs::exists(path, error) || fs::is_empty(path, error)) return {};
-  return std::unexpected("the log's directory " + path + " is not empty");
+  for (fs::directory_iterator it(path, error), end; !error && it != end; it.increment(error)) {
+    const std::string name = it->path().filename().string();
+    if (wal::parse_segment_name(name) || wal::parse_spare_name(name) || wal::parse_newest_name(name) ||
+        wal::parse_damaged_name(name))
+      return std::unexpected("the log's directory " + path +
+                             " holds a node's log; name another, or move it away");
+  }
+  return {};
 }
 
 // The identity is written first: what a crash leaves is told by `unfinished`, which goes last.

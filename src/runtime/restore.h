@@ -26,7 +26,7 @@ struct Restored {
 struct RestoreConfig {
   std::string backup;         // the file; as storage::BackupWriter makes it, unless there is `fill`
   std::string directory;      // of data; holds no node yet
-  std::string log_directory;  // empty: below the data directory; else it must be empty itself
+  std::string log_directory;  // empty: below the data directory; else it holds no log yet
   Identity identity;          // with all first members, and the id of the cluster if it began empty
   std::string keyspace;       // the name
   replicated_log::Begin begin_with = nullptr;  // the protocol's, for programs that have no Descriptor of it

@@ -100,6 +100,18 @@ TEST_F(RestoreTest, ANodesDirectoryIsNotOverwritten) {
   EXPECT_NE(again.error().find("already"), std::string::npos) << again.error();
 }
 
+TEST_F(RestoreTest, TheLogsDirectoryMayHoldAnythingButALog) {
+  auto c = how();
+  c.log_directory = path + "/apart";
+  fs::create_directories(c.log_directory);
+  std::ofstream(c.log_directory + "/0-0.wal") << "of etcd";
+  ASSERT_TRUE(restore(c));
+  c.directory = path + "/second";
+  const auto again = restore(c);
+  ASSERT_FALSE(again);
+  EXPECT_NE(again.error().find("holds a node's log"), std::string::npos) << again.error();
+}
+
 TEST_F(RestoreTest, ADamagedBackupLeavesTheDirectoryAsItWas) {
   std::string damaged = backup_of("abc");
   damaged[100] = static_cast<char>(damaged[100] ^ 1);

@@ -44,6 +44,15 @@ TEST_F(ForeignData, OfEtcdsLogAlone) {
   EXPECT_THAT(foreign_data(config_), HasSubstr("walled holds data of etcd"));
 }
 
+TEST_F(ForeignData, TheCommandNamesTheKeyspaceAndSuitsAShell) {
+  put("member/snap/db");
+  config_.source = "Ann's node.toml";
+  config_.keyspaces.resize(2);
+  config_.keyspaces[0].model = "zookeeper";
+  config_.keyspaces[1].name = "keys";
+  EXPECT_THAT(foreign_data(config_), HasSubstr(R"( --config 'Ann'\''s node.toml' --keyspace keys`)"));
+}
+
 TEST_F(ForeignData, OfZooKeeper) {
   put("version-2/log.1");
   EXPECT_THAT(foreign_data(config_), HasSubstr("quorate import zookeeper " + config_.data));

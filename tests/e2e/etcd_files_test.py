@@ -7,12 +7,15 @@ is asked again about what it gets back."""
 import http.client
 import json
 import os
+import re
+import shlex
 import shutil
 import subprocess
 import sys
 import tarfile
 import tempfile
 import time
+from pathlib import Path
 
 from cluster import QUORATE, ROOT, Gateway, b64, free_port, run, stop, wait_for
 from members import DEBIAN_ETCD, Site, started
@@ -68,10 +71,10 @@ class Member:
 
     def __enter__(self):
         url = f'http://{self.client}'
+        listen = ['--listen-client-urls', url, '--advertise-client-urls', url, '--listen-peer-urls', self.peer]
         with open(self.log, 'wb') as log:
-            self.process = subprocess.Popen(
-                [self.program, *self.who, '--listen-client-urls', url, '--advertise-client-urls', url,
-                 '--listen-peer-urls', self.peer], stdout=log, stderr=log, stdin=subprocess.DEVNULL)
+            self.process = subprocess.Popen([self.program, *self.who, *([] if '--config' in self.who else listen)],
+                                            stdout=log, stderr=log, stdin=subprocess.DEVNULL)
         wait_for('a leader', lambda: int(Gateway(self.client).status().get('leader', 0)))
         return self
 
@@ -183,16 +186,66 @@ def a_minority_is_told():
     assert 'no data directory' in quorate('import', 'etcd', TEMPORARY, '--to', 'x', fails=True)
 
 
+def commands_told_by(*words: str) -> list[str]:
+    """What a server that finds etcd's data says to run."""
+    complaint = quorate(*words, fails=True)
+    assert 'holds data of etcd' in complaint, complaint
+    return re.findall('`(.*?)`', complaint)
+
+
+def in_shell(command: str, folder: str | Path) -> None:
+    subprocess.run(command.replace('quorate', shlex.quote(os.path.abspath(QUORATE)), 1), shell=True, cwd=folder,
+                   check=True, timeout=300, stdout=subprocess.DEVNULL)
+
+
 def started_on_etcds_directory_it_tells_the_way():
     member = Member('swapped')
     shutil.copytree(fixture('n1'), member.data)
-    done = subprocess.run([QUORATE, *member.who], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=300)
-    assert done.returncode != 0 and 'holds data of etcd' in done.stdout, done.stdout
-    words = done.stdout[done.stdout.index('quorate import etcd'):].split('\n')[0].split()
-    quorate(*words[1:])
+    [command] = commands_told_by(*member.who)
+    in_shell(command, TEMPORARY)
     with member:
         check(member)
     assert os.path.exists(os.path.join(member.data, 'member', 'snap', 'db')), 'the way back'
+
+
+def the_way_keeps_the_logs_directory_and_the_protocol() -> None:
+    for by_file in (False, True):
+        member = Member(f'apart-{by_file}')
+        wal, config = member.data + ' log', Path(member.data + '.toml')
+        shutil.copytree(fixture('n1'), member.data)
+        shutil.move(os.path.join(member.data, 'member', 'wal'), wal)
+        member.who += ['--wal-dir', wal, '--protocol', 'multi_paxos']
+        if by_file:
+            config.write_text(f'[node]\nid = 1\ndata = "{member.data}"\nlog = "{wal}"\npeers = ["1={member.peer}"]\n'
+                              f'[[keyspace]]\nname = "k"\nprotocol = "multi_paxos"\nlisten = "{member.client}"\n')
+            member.who = ['serve', '--config', str(config)]
+        [command] = commands_told_by(*member.who)
+        in_shell(command, TEMPORARY)
+        with member:
+            check(member)
+            assert 'multi_paxos' in quorate('keyspace', 'list', '--endpoints', member.client, *ROOT_USER)
+
+
+def the_way_suits_peers_with_tls() -> None:
+    member = Member('secure')
+    shutil.copytree(fixture('n1'), member.data)
+    [command] = commands_told_by(*(word.replace('http:', 'https:') for word in member.who), '--peer-auto-tls')
+    in_shell(command, TEMPORARY)
+
+
+def the_way_of_a_cluster_starts_all_from_one_state() -> None:
+    with Site() as site:
+        members = site.members('n', 3)
+        for member, name in zip(members, ('n3', 'n1', 'n2'), strict=True):
+            for copy in (member.data, site.folder / f'copy-of-{member.data.name}'):
+                shutil.copytree(fixture(name), copy)
+        ways = [commands_told_by(*member.identity()) for member in members]
+        in_shell(ways[0][0], site.folder)  # on the host that is behind
+        for _, restore in ways:
+            in_shell(restore, site.folder)
+        for member in started(members):
+            member.log_in()
+            assert member.records() == as_gateway(told('revisions.json'))[-1]['kvs']
 
 
 def a_running_etcd_is_noticed() -> None:
@@ -274,7 +327,8 @@ def main():
         return run([what_etcd_saved_is_restored, etcd_takes_what_is_saved_here, revisions_may_be_passed,
                     a_copy_of_the_store_has_no_checksum, the_members_data_are_taken_over, a_minority_is_told,
                     started_on_etcds_directory_it_tells_the_way, a_running_etcd_is_noticed, rejected_members_do_not_count,
-                    rights_are_judged_as_the_release_did])
+                    rights_are_judged_as_the_release_did, the_way_keeps_the_logs_directory_and_the_protocol,
+                    the_way_suits_peers_with_tls, the_way_of_a_cluster_starts_all_from_one_state])
     finally:
         if not os.environ.get('KEEP'):
             shutil.rmtree(TEMPORARY, ignore_errors=True)

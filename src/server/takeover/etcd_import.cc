@@ -88,17 +88,18 @@ std::optional<fs::path> received_store(const fs::path& snapshots, Index newer_th
   return newest;
 }
 
-std::expected<Source, std::string> open_source(const std::string& directory) {
+std::expected<Source, std::string> open_source(const EtcdDirectory& given) {
+  const std::string& directory = given.data;
   std::error_code error;
   fs::path member = fs::path(directory) / "member";
   if (!fs::exists(member, error) && fs::exists(fs::path(directory) / "snap", error)) member = directory;
   const fs::path snapshots = member / "snap";
   if (!fs::exists(snapshots / "db", error))
     return std::unexpected(directory + ": this is no data directory of etcd, for it has no member/snap/db");
-  if (!fs::exists(member / "wal", error))
-    return std::unexpected(directory +
-                           ": its log is missing. If etcd had it elsewhere (--wal-dir): ln -s DIR " +
-                           (member / "wal").string());
+  const fs::path wal = given.log.empty() ? member / "wal" : fs::path(given.log);
+  if (!fs::exists(wal, error))
+    return std::unexpected(directory + ": its log is not in " + wal.string() +
+                           ". Name etcd's --wal-dir with --log-dir");
   Source source;
   source.directory = directory;
   if (auto locked = lock_store(source, snapshots / "db"); !locked) return std::unexpected(locked.error());
@@ -106,7 +107,7 @@ std::expected<Source, std::string> open_source(const std::string& directory) {
   if (const auto received = received_store(snapshots, source.applied)) {
     if (auto opened = open_store(source, *received); !opened) return std::unexpected(opened.error());
   }
-  auto log = read_etcd_log((member / "wal").string(), source.applied);
+  auto log = read_etcd_log(wal.string(), source.applied);
   if (!log) return std::unexpected(log.error());
   source.log = std::move(*log);
   auto voters = etcd_voters(snapshots, *source.store, source.applied, source.log);
@@ -115,16 +116,16 @@ std::expected<Source, std::string> open_source(const std::string& directory) {
   return source;
 }
 
-std::expected<std::vector<Source>, std::string> open_all(const std::vector<std::string>& directories) {
+std::expected<std::vector<Source>, std::string> open_all(const std::vector<EtcdDirectory>& directories) {
   std::vector<Source> sources;
   for (const auto& directory : directories) {
     auto source = open_source(directory);
     if (!source) return std::unexpected(source.error());
     for (const auto& other : sources) {
       if (other.log.cluster != source->log.cluster)
-        return std::unexpected(directory + " and " + other.directory + " are of different clusters");
+        return std::unexpected(directory.data + " and " + other.directory + " are of different clusters");
       if (other.log.node == source->log.node)
-        return std::unexpected(directory + " and " + other.directory + " are of the same member");
+        return std::unexpected(directory.data + " and " + other.directory + " are of the same member");
     }
     sources.push_back(std::move(*source));
   }
@@ -190,7 +191,7 @@ std::expected<Imported, std::string> take(Source& source, std::optional<EtcdRele
 
 }  // namespace
 
-std::expected<Imported, std::string> import_etcd(const std::vector<std::string>& directories,
+std::expected<Imported, std::string> import_etcd(const std::vector<EtcdDirectory>& directories,
                                                  std::optional<EtcdRelease> release,
                                                  const std::string& scratch,
                                                  const std::function<void(std::string_view)>& write) {

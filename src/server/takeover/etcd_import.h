@@ -15,6 +15,11 @@
 
 namespace quorate::server::takeover {
 
+struct EtcdDirectory {
+  std::string data;  // --data-dir
+  std::string log;   // --wal-dir; empty: below the data
+};
+
 struct Imported {
   std::int64_t revision = 0;
   std::string from;         // whose history it is
@@ -27,7 +32,7 @@ struct Imported {
 // majority, all that was ever acknowledged is in it. `scratch` names a directory that is made, and removed
 // again; `write` is given the snapshot, in order. `release` is the one that wrote the logs, if that is known.
 [[nodiscard]] std::expected<Imported, std::string> import_etcd(
-    const std::vector<std::string>& directories, std::optional<EtcdRelease> release,
+    const std::vector<EtcdDirectory>& directories, std::optional<EtcdRelease> release,
     const std::string& scratch, const std::function<void(std::string_view)>& write);
 
 }  // namespace quorate::server::takeover
