@@ -101,10 +101,12 @@ int restore_snapshot(const Command& command, const CLI::App& app, const RestoreO
                  ": it does not end with a checksum, as snapshots do. A copy of etcd's member/snap/db has "
                  "none: --skip-hash-check takes it as it is"};
   const std::int64_t revision = status.revision + options.bump_revision;
+  const auto warn = [](const std::string& words) { print_error("Warning: " + words + "\n"); };
   const auto done = server::restore_node(config, options.path,
                                          {.keyspace = options.keyspace,
                                           .incomplete = options.incomplete,
-                                          .passed_revisions = options.bump_revision});
+                                          .passed_revisions = options.bump_revision,
+                                          .warn = warn});
   if (!done) throw Failure{kError, done.error()};
   if (command.format() == Format::json) {
     print(fmt::format(

@@ -1,12 +1,15 @@
 #include "server/restore.h"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
+#include "api/etcd/password.h"
 #include "models/etcd/audit.h"
 #include "models/etcd/etcd_model.h"
 #include "models/etcd/exchange/store_reader.h"
 #include "models/etcd/tables.h"
+#include "models/etcd/users.h"
 #include "models/znode/tables.h"
 #include "registry/registry.h"
 #include "replica/state_inspection.h"
@@ -108,6 +111,23 @@ std::expected<std::unique_ptr<storage::File>, std::string> open_snapshot(const s
   return std::move(*file);
 }
 
+// etcd takes any cost. This server bounds the time that a login takes.
+void warn_of_passwords(const storage::Engine& engine, const std::function<void(const std::string&)>& warn) {
+  models::etcd::Users users;
+  users.load(engine);
+  for (const auto& name : users.user_names()) {
+    const std::string& hash = users.user(name)->password();  // "$2a$10$..."
+    int cost = 0;
+    if (hash.size() > 6) std::from_chars(hash.data() + 4, hash.data() + 6, cost);
+    if (cost <= api::etcd::most_password_cost) continue;
+    warn("the user '" + one_line(name) + "' can not log in with a password: its hash has the bcrypt cost " +
+         std::to_string(cost) + ", and the most here is " + std::to_string(api::etcd::most_password_cost) +
+         ". Let a user with the role root set it again (quorate user passwd). If none can log in, set it in "
+         "etcd "
+         "under a lower --bcrypt-cost, and take the data from there again");
+  }
+}
+
 }  // namespace
 
 std::expected<BackupStatus, std::string> backup_status(const std::string& path, bool checked) {
@@ -162,9 +182,11 @@ std::expected<runtime::Restored, std::string> restore_node(const Config& config,
   how.runs = **protocol;
   how.model = [make = (*model)->make] { return make(MemoryBudget().answers); };
   if (options.incomplete) how.salvage = models::etcd::salvage;
-  if (options.passed_revisions > 0) {
+  if ((*chosen)->model == "etcd") {
     how.change = [&options](storage::Engine& engine) {
-      models::etcd::exchange::pass_revisions(engine, options.passed_revisions);
+      if (options.passed_revisions > 0)
+        models::etcd::exchange::pass_revisions(engine, options.passed_revisions);
+      if (options.warn) warn_of_passwords(engine, options.warn);
     };
   }
   how.segment_bytes = config.segment_bytes;

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <functional>
 #include <string>
 
 #include "runtime/identity.h"
@@ -34,6 +35,7 @@ struct RestoreOptions {
   // Of a snapshot that lacks something what is there: the live keys, without their history.
   bool incomplete = false;
   std::int64_t passed_revisions = 0;  // the first that is new is so much later, and all before are compacted
+  std::function<void(const std::string&)> warn = nullptr;  // of what is restored, and will not work
 };
 // Makes the data directory of the configured node from a snapshot that backup_status() has found good.
 [[nodiscard]] std::expected<runtime::Restored, std::string> restore_node(const Config& config,

@@ -320,6 +320,16 @@ def rights_are_judged_as_the_release_did() -> None:
         assert "the role 'r' an empty key" in take_over(*to_file, '--etcd-version', version, fails=True)
 
 
+def a_password_that_costs_too_much_is_told() -> None:
+    store = Path(fixture('end.db')).read_bytes()
+    for cost, warned in ((b'16', []), (b'17', ['ann'])):
+        file = Path(TEMPORARY, 'costly.db')
+        file.write_bytes(re.sub(rb'(?<=ann\x12<\$2a\$)\d\d', cost, store))
+        done = subprocess.run([QUORATE, 'snapshot', 'restore', file, '--skip-hash-check', *Member(cost.decode()).who],
+                              capture_output=True, text=True, timeout=300, check=True)
+        assert re.findall("Warning: the user '(.*?)' can not log in", done.stderr) == warned, done.stderr
+
+
 def main():
     try:
         with tarfile.open(os.path.join(ROOT, 'tests', 'fixtures', 'etcd-3.4.tar.xz')) as archive:
@@ -328,7 +338,8 @@ def main():
                     a_copy_of_the_store_has_no_checksum, the_members_data_are_taken_over, a_minority_is_told,
                     started_on_etcds_directory_it_tells_the_way, a_running_etcd_is_noticed, rejected_members_do_not_count,
                     rights_are_judged_as_the_release_did, the_way_keeps_the_logs_directory_and_the_protocol,
-                    the_way_suits_peers_with_tls, the_way_of_a_cluster_starts_all_from_one_state])
+                    the_way_suits_peers_with_tls, the_way_of_a_cluster_starts_all_from_one_state,
+                    a_password_that_costs_too_much_is_told])
     finally:
         if not os.environ.get('KEEP'):
             shutil.rmtree(TEMPORARY, ignore_errors=True)
