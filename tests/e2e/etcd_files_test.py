@@ -3,7 +3,9 @@
 
 What etcd left is in tests/fixtures/etcd-3.4.tar.xz: the data of three members that were killed, the third one earlier
 than the others; a snapshot; and what etcd answered at its end, for each revision. Where etcd itself is installed, it
-is asked again about what it gets back."""
+is asked again about what it gets back.
+
+etcd_crash.py made the fixtures of etcd 3.5.37, 3.6.18 and 3.7.4. For 3.4 it runs in this test."""
 import http.client
 import json
 import os
@@ -15,10 +17,12 @@ import sys
 import tarfile
 import tempfile
 import time
+from collections.abc import Callable
 from pathlib import Path
 
 from cluster import QUORATE, ROOT, Gateway, b64, free_port, run, stop, wait_for
-from members import DEBIAN_ETCD, Site, started
+from etcd_crash import crash
+from members import DEBIAN_ETCD, Json, Site, started
 
 TEMPORARY = tempfile.mkdtemp(prefix='quorate-e2e-')
 FIXTURE = os.path.join(TEMPORARY, 'etcd')
@@ -46,8 +50,8 @@ def fixture(*names):
     return os.path.join(FIXTURE, *names)
 
 
-def told(name):
-    with open(fixture(name), encoding='utf-8') as file:
+def told(name, folder=FIXTURE):
+    with open(os.path.join(folder, name), encoding='utf-8') as file:
         return [json.loads(line) for line in file]
 
 
@@ -100,10 +104,10 @@ class Member:
         return json.loads(self.ask('endpoint', 'hashkv', '-w', 'json'))[0]['HashKV']['hash']
 
 
-def check(member):
+def check(member, folder=FIXTURE):
     """It has what etcd had at its end."""
-    revisions = as_gateway(told('revisions.json'))
-    last = told('status.json')[0][0]['Status']['header']['revision']
+    revisions = as_gateway(told('revisions.json', folder))
+    last = told('status.json', folder)[0][0]['Status']['header']['revision']
     first = last + 1 - len(revisions)
     assert member.history(range(first, last + 1)) == revisions
     assert 'compacted' in member.ask('get', 'a', '--rev', str(first - 1), fails=True)
@@ -330,6 +334,35 @@ def a_password_that_costs_too_much_is_told() -> None:
         assert re.findall("Warning: the user '(.*?)' can not log in", done.stderr) == warned, done.stderr
 
 
+def after_a_crash_of(version: str) -> Callable[[], None]:
+    def test() -> None:
+        folder = Path(TEMPORARY, version)
+        folder.mkdir()
+        if version == '3.4':
+            crash(DEBIAN_ETCD, folder)
+        else:
+            with tarfile.open(Path(ROOT, 'tests', 'fixtures', f'etcd-{version}.tar.xz')) as archive:
+                archive.extractall(folder)
+
+        def taken(*names: str) -> Json:
+            file = folder / ('-'.join(names) + '.db')
+            return dict(json.loads(quorate('import', 'etcd', *(folder / name for name in names), '--to', file, '--json')))
+
+        elected = taken('n3', 'n2')
+        assert (elected['from'], elected['members'], elected['found']) == (str(folder / 'n2'), 3, 2), elected
+        assert taken('n3')['revision'] > elected['revision'], 'the deposed leader has the longer log'
+        store = json.loads(quorate('snapshot', 'status', folder / 'n2/member/snap/db', '--json'))
+        assert store['revision'] < elected['revision'], 'the log tells more than the store'
+        taken('n1', 'n2', 'n3')
+        for file in ('end.db', 'n3-n2.db', 'n1-n2-n3.db'):
+            member = Member(f'{version}-{file}')
+            quorate('snapshot', 'restore', folder / file, *member.who)
+            with member:
+                check(member, folder)
+    test.__name__ = f'after_a_crash_of_{version}'
+    return test
+
+
 def main():
     try:
         with tarfile.open(os.path.join(ROOT, 'tests', 'fixtures', 'etcd-3.4.tar.xz')) as archive:
@@ -339,7 +372,7 @@ def main():
                     started_on_etcds_directory_it_tells_the_way, a_running_etcd_is_noticed, rejected_members_do_not_count,
                     rights_are_judged_as_the_release_did, the_way_keeps_the_logs_directory_and_the_protocol,
                     the_way_suits_peers_with_tls, the_way_of_a_cluster_starts_all_from_one_state,
-                    a_password_that_costs_too_much_is_told])
+                    a_password_that_costs_too_much_is_told, *map(after_a_crash_of, ('3.4', '3.5', '3.6', '3.7'))])
     finally:
         if not os.environ.get('KEEP'):
             shutil.rmtree(TEMPORARY, ignore_errors=True)
