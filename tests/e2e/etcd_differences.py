@@ -33,6 +33,7 @@ def differs(minor: int, user: str, kind: str, part: Json) -> bool:
         'the right to an empty range depends on the shape of etcd\'s tree': user != 'root' and is_empty_range(part),
         '3.7 gives no lease with keys_only': minor >= 7 and part.get('keys_only'),
         '3.4 has no AuthStatus': minor == 4 and kind == 'auth/status',
+        '3.5 and 3.6 tell AuthStatus only to root': minor in (5, 6) and user != 'root' and kind == 'auth/status',
     }
     return any(reasons.values())
 
