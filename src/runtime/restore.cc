@@ -137,7 +137,7 @@ std::expected<Restored, std::string> make(const fs::path& part, std::span<const 
     restored = state->second;
   }
   const RestoreConfig& node = keyspaces.front();
-  restored.cluster = begun_from(node.identity.cluster, checksum);
+  restored.cluster = node.id_by_state ? begun_from(node.identity.cluster, checksum) : node.identity.cluster;
   const fs::path log_path = node.log_directory.empty() ? part / "log" : fs::path(node.log_directory);
   for (std::size_t i = 0; i < keyspaces.size(); ++i) {
     if (auto log = make_log(log_path.string(), keyspaces[i], restored.cluster, states[i]); !log)

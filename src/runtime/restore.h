@@ -20,14 +20,14 @@ namespace quorate::runtime {
 struct Restored {
   Index index;  // the state's, which the new log begins behind
   std::uint64_t rows = 0;
-  ClusterId cluster{};  // the node's, which depends on the state (core/beginning.h)
+  ClusterId cluster{};  // the node's
 };
 
 struct RestoreConfig {
   std::string backup;         // the file; as storage::BackupWriter makes it, unless there is `fill`
   std::string directory;      // of data; holds no node yet
   std::string log_directory;  // empty: below the data directory; else it holds no log yet
-  Identity identity;          // with all first members, and the id of the cluster if it began empty
+  Identity identity;          // with all first members
   std::string keyspace;       // the name
   replicated_log::Begin begin_with = nullptr;  // the protocol's, for programs that have no Descriptor of it
   std::function<std::unique_ptr<models::Model>()> model;
@@ -40,6 +40,8 @@ struct RestoreConfig {
   storage::RocksConfig storage;
   std::uint64_t segment_bytes = 16U << 20U;  // of the log's files
   std::optional<Descriptor> runs;            // the keyspace's protocol, whole
+  // The state becomes part of the cluster's id (core/beginning.h). Open the node with Restored::cluster then.
+  bool id_by_state = false;
 };
 
 // After an error, or a crash, the directory is not taken by a node until a restore has succeeded.

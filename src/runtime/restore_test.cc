@@ -56,8 +56,7 @@ struct RestoreTest : NodeTest {
   }
   std::string journal_after(const std::string& command) {
     std::string read;
-    const ClusterId cluster = DataDirectory::open(path).value().identity()->cluster;
-    auto ended = with_node(config(1, cluster.value), [&](Node& node) {
+    auto ended = with_node(config(), [&](Node& node) {
       EXPECT_EQ(node.keyspace("left")->status().applied, Index(40));
       node.keyspace("left")->propose(Bytes::copy(command), [&](const replica::Outcome<Bytes>& result) {
         read = result ? result->str() : "";

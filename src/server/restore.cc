@@ -174,6 +174,7 @@ std::expected<runtime::Restored, std::string> restore_node(const Config& config,
   const auto protocol = registry::find((*chosen)->protocol);
   if (!protocol) return std::unexpected(protocol.error());
   runtime::RestoreConfig how;
+  how.id_by_state = true;
   how.backup = backup;
   how.directory = config.data;
   how.log_directory = config.log_directory;

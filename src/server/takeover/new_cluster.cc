@@ -124,6 +124,7 @@ runtime::Identity sole_member(const Config& config, runtime::Identity identity) 
 
 runtime::RestoreConfig plan_keyspace(const Config& config, const Keyspace& keyspace, const Recovered& log) {
   runtime::RestoreConfig how;
+  how.id_by_state = true;
   how.directory = config.data + "/" + being_built;
   if (!config.log_directory.empty()) how.log_directory = config.log_directory + "/" + being_built;
   how.segment_bytes = config.segment_bytes;

@@ -98,6 +98,7 @@ std::expected<ZookeeperImport, std::string> import_zookeeper(
   report.voters = !best->in_ensemble ? 1 : told != 0 ? told : config.members.size() - config.observers.size();
 
   runtime::RestoreConfig how;
+  how.id_by_state = true;
   how.directory = config.data;
   how.log_directory = config.log_directory;
   how.identity = first_identity(config);
