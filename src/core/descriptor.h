@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <span>
 #include <string_view>
 
 #include "core/byzantine_log.h"
@@ -33,6 +34,14 @@ struct Abilities {
   bool transfer = false;     // TransferLeadership moves it
 };
 
+struct Descriptor;
+
+// A setting that only one protocol has.
+struct ProtocolOption {
+  std::string_view name;
+  void (*set)(Descriptor& protocol, std::uint64_t value);
+};
+
 struct Descriptor {
   std::string_view name = {};  // as in `protocol = "raft"` and `--protocol raft`
   std::string_view title = {};
@@ -44,13 +53,14 @@ struct Descriptor {
   replicated_log::Begin begin_with = nullptr;
   replicated_log::Rejoin rejoin = nullptr;  // none: a node whose log was damaged can not go on
   Abilities can = {};
-  const Witness* witness = nullptr;  // through which it is judged, explored and tested
+  const Witness* witness = nullptr;  // through which it is judged and fuzzed
   // Whether these are its records, as the first release left them: it did not note whose they are. None: that
   // release did not have it.
   bool (*wrote)(const std::map<RecordKey, Bytes>& records) = nullptr;
   byzantine_log::Factory make_byzantine = {};  // in the place of `make`, where members may lie
   // So many voters commit a write, and an election must meet every such set. 0: majorities do both.
   std::size_t write_quorum = 0;
+  std::span<const ProtocolOption> options = {};
 };
 
 }  // namespace quorate

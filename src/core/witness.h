@@ -1,6 +1,6 @@
-// A witness translates a protocol's records and messages into terms that all protocols share. The checkers,
-// the explorer and the fuzzers use only these terms. Each protocol has a witness in its folder, so no other
-// code knows its encoding.
+// A witness translates a protocol's records and messages into terms that all protocols share. The simulator's
+// judges and the fuzzers use only these terms. Each protocol has a witness in its folder, so no other code
+// knows its encoding.
 #pragma once
 
 #include <algorithm>

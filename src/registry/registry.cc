@@ -1,7 +1,6 @@
 #include "registry/registry.h"
 
 #include <algorithm>
-#include <functional>
 #include <utility>
 #include <vector>
 
@@ -75,7 +74,8 @@ std::span<const Descriptor> detail::registered() {
        .begin_with = multi_paxos::begin_with,
        .rejoin = multi_paxos::rejoin,
        .can = {.lease_reads = true, .membership = true, .transfer = true},
-       .witness = &multi_paxos::witness()},
+       .witness = &multi_paxos::witness(),
+       .options = multi_paxos::options()},
       {.name = "zab",
        .title = "ZAB, as in ZooKeeper",
        .paper = "Junqueira, Reed, Serafini, Zab (2011)",
@@ -131,12 +131,14 @@ std::expected<const Descriptor*, std::string> find(std::string_view name) {
 std::expected<Descriptor, std::string> with_options(Descriptor protocol,
                                                     const std::map<std::string, std::uint64_t>& options) {
   for (const auto& [name, value] : options) {
-    if (protocol.name != "multi_paxos" || name != "accept_quorum") {
+    const auto option = std::ranges::find(protocol.options, name, &ProtocolOption::name);
+    if (option == protocol.options.end()) {
+      std::string known;
+      for (const auto& each : protocol.options) known += " " + std::string(each.name);
       return std::unexpected("the protocol " + std::string(protocol.name) + " has no option \"" + name +
-                             "\"; there is only accept_quorum, of multi_paxos");
+                             (known.empty() ? "\", nor any other" : "\"; it has:" + known));
     }
-    protocol.make = std::bind_front(multi_paxos::make_with, multi_paxos::Options{.accept_quorum = value});
-    protocol.write_quorum = value;
+    option->set(protocol, value);
   }
   return protocol;
 }

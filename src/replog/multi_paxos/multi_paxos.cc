@@ -1,6 +1,7 @@
 #include "replog/multi_paxos/multi_paxos.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "core/codec.h"
 #include "replog/multi_paxos/configuration.h"
@@ -255,6 +256,15 @@ std::unique_ptr<replicated_log::Protocol> make_with(const Options& options,
                                                     const replicated_log::Settings& settings,
                                                     Recovered recovered) {
   return std::make_unique<Erased<MultiPaxos>>(std::in_place, settings, options, std::move(recovered));
+}
+
+std::span<const ProtocolOption> options() {
+  static constexpr ProtocolOption all[] = {{"accept_quorum", [](Descriptor& protocol, std::uint64_t value) {
+                                              protocol.make =
+                                                  std::bind_front(make_with, Options{.accept_quorum = value});
+                                              protocol.write_quorum = value;
+                                            }}};
+  return all;
 }
 
 }  // namespace quorate::multi_paxos

@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/descriptor.h"
 #include "core/effects.h"
 #include "core/replicated_log.h"
 #include "replog/multi_paxos/acceptor.h"
@@ -333,6 +334,7 @@ std::unique_ptr<replicated_log::Protocol> make_multi_paxos(const replicated_log:
 std::unique_ptr<replicated_log::Protocol> make_with(const Options& options,
                                                     const replicated_log::Settings& settings,
                                                     Recovered recovered);
+[[nodiscard]] std::span<const ProtocolOption> options();  // those that a configuration may set
 [[nodiscard]] std::vector<Write> begin_with(const SnapshotMeta& state);
 // See replicated_log::Rejoin.
 [[nodiscard]] std::expected<std::vector<Write>, std::string> rejoin(NodeId self,
