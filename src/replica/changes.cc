@@ -222,7 +222,7 @@ void Changes::on_frame(Env& env, NodeId from, const ForwardTransfer& frame) {
 }
 
 void Changes::answer(const Asker& asker, std::optional<rl::Refusal> refusal, bool ended) {
-  if (refusal && final_failure({}, *refusal, ended)) {
+  if (refusal && (refusal == rl::Refusal::lost_leadership || final_failure({}, *refusal, ended))) {
     refusals_.emplace_back(asker, *refusal);
     if (refusals_.size() > most_changes) refusals_.pop_front();
   }

@@ -82,7 +82,7 @@ class Changes {
   // Of other nodes, accepted here, by the protocol's id.
   std::map<std::uint64_t, Asker> transfers_of_others_;
   std::map<std::uint64_t, Asker> reconfigurations_of_others_;
-  // The latest refusals for good. A late copy of such a request must not succeed.
+  // The latest refusals for good or in doubt. A late copy of such a request gets the same answer.
   std::deque<std::pair<Asker, replicated_log::Refusal>> refusals_;
 };
 

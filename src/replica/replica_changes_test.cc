@@ -198,6 +198,22 @@ TEST(Replica, WhoAskedForAChangeThatIsVoidIsTold) {
   EXPECT_EQ(answers[0].second.refusal, static_cast<std::uint8_t>(rl::Refusal::superseded));
 }
 
+// "Not the leader" would tell the asker that nothing came of its request.
+TEST(Replica, ADeposedLeaderTellsACopyOfARequestThatItHeldTheChange) {
+  Node leader(1);
+  leader.lead();
+  const ForwardReconfigure request{7, {{NodeId(1), Role::voter, {}}}, 3, {}, false, true};
+  leader.receive(2, ForwardReconfigure(request));
+  const auto id = leader.protocol->asked<rl::Reconfigure>().at(0).id;
+  leader.follow(3);
+  leader.emit(rl::Refused{id, rl::Refusal::lost_leadership, NodeId(3)});
+  ASSERT_THAT(leader.host.take<ForwardAnswer>(), SizeIs(2));
+  leader.receive(2, ForwardReconfigure(request));
+  const auto answer = leader.host.take<ForwardAnswer>().at(0).second;
+  EXPECT_FALSE(answer.accepted);
+  EXPECT_EQ(answer.refusal, std::uint8_t(rl::Refusal::lost_leadership));
+}
+
 TEST(Replica, AForwardedChangeWithoutAnAnswerMayHaveHappened) {
   Changing node;
   node.pass(10s);
