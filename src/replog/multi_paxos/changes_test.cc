@@ -173,6 +173,18 @@ TEST(MultiPaxosChanges, WhileARemovalWaitsTheHostKnowsOldAndNewMembers) {
   }
 }
 
+TEST(MultiPaxosChanges, ATakeUpThatComesWithoutNewValuesReleasesTheRemoval) {
+  const Entry removal = change(1, test::membership_of({1, 2, 3}), test::membership_of({1, 2}));
+  Learned learned{Index(1), {}, {removal}, Index(1), Epoch(1), {}};
+  TestNode node(n2);
+  node.receive(n1, learned);
+  node.sync();
+  EXPECT_THAT(node.told<rl::Committed>(), IsEmpty());
+  learned.taken_up = Index(1);
+  node.receive(n1, learned);
+  EXPECT_THAT(node.told<rl::Committed>(), SizeIs(1));
+}
+
 TEST(MultiPaxosChanges, ExecutingAChangeDoesNotHideTheNextFromTheHost) {
   const Membership first = with_learners({1, 2, 3}, {n4});
   TestNode node(n3);

@@ -63,7 +63,7 @@ void MultiPaxos::on(Context& c, NodeId from, Learned& m) {
   for (Entry& value : m.values) {
     if (value.index == acceptor_.decided().next()) acceptor_.choose(std::move(value));
   }
-  if (acceptor_.decided() == before) return;
+  if (acceptor_.decided() == before) return emit_committed(c);  // the take-up may be news
   decided_more(c);
   if (!fault_.empty()) return;
   pump(c);
