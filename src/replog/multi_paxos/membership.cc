@@ -46,6 +46,7 @@ void MultiPaxos::ask(Context& c, replicated_log::Reconfigure& request) {
     return c.out.emit(replicated_log::MembershipChanged{now, configurations_.back().index, true});
   if (!same) return refuse(c, request.id, Refusal::superseded);
   if (!could_prepare(next, c.env.now)) return refuse(c, request.id, Refusal::unhealthy);
+  if (!could_take_up(next, c.env.now)) return refuse(c, request.id, Refusal::unhealthy);
   change_ = request.id;
   const Change change{std::move(next.members), {}, {}, now.members, configurations_.back().index};
   queue_.push_back({request.id, EntryKind::membership, codec::encode(change)});
@@ -66,6 +67,19 @@ bool MultiPaxos::could_prepare(const Membership& next, Instant now) const {
            (peer != nullptr && !peer->executed.none() && peer->heard + settings_.election_timeout >= now);
   });
   return std::cmp_greater_equal(answering, needed);
+}
+
+// A small `accept_quorum` serves without a majority. A removal would stop that until take_up().
+bool MultiPaxos::could_take_up(const Membership& next, Instant now) const {
+  const auto voters = next.voters();
+  const std::size_t majority = quorum::majority(voters.size());
+  if (Quorums::of(voters.size(), options_.accept_quorum).phase2 == majority) return true;
+  if (!voter_leaves(membership(), next)) return true;
+  const auto answering = std::ranges::count_if(voters, [&](NodeId id) {
+    const Peer* peer = find(id);
+    return id == settings_.self || (peer != nullptr && peer->heard + settings_.election_timeout >= now);
+  });
+  return std::cmp_greater_equal(answering, majority);
 }
 
 // A voter that lacks much of the log would keep the cluster waiting as soon as its vote is needed. Where the

@@ -226,6 +226,7 @@ class MultiPaxos {
   void rebuild_peers(Instant now);
   [[nodiscard]] const Membership& membership_at(Index index) const;
   [[nodiscard]] bool could_prepare(const Membership& next, Instant now) const;
+  [[nodiscard]] bool could_take_up(const Membership& next, Instant now) const;
   [[nodiscard]] bool learners_ready(const Membership& next) const;
   [[nodiscard]] bool sole_voter() const { return voters_.size() == 1 && voters_.front() == settings_.self; }
 

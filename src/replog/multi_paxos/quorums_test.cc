@@ -79,6 +79,23 @@ TEST(MultiPaxosQuorums, VotersThatDiedAfterTheirPromiseAreRemovedOneByOne) {
   EXPECT_TRUE(world.nodes[leader].refused.empty());
 }
 
+TEST(MultiPaxosQuorums, ARemovalThatWouldWaitForADeadVoterIsRefused) {
+  World world(1, {}, test::membership_of({1, 2, 3}), 4096, {.accept_quorum = 1});
+  const NodeId leader = world.lead();
+  const NodeId next(leader.value % 3 + 1);
+  world.cluster.run_for(1s);
+  world.cluster.crash(next);
+  world.cluster.crash(NodeId(next.value % 3 + 1));
+  world.cluster.run_for(5s);
+  world.reconfigure(leader, {leader.value, next.value});
+  world.cluster.run_for(1s);
+  EXPECT_EQ(world.nodes[leader].refused.at(0).reason, rl::Refusal::unhealthy);
+  world.reconfigure(leader, {leader.value});
+  world.propose(leader, "a");
+  EXPECT_TRUE(world.settle({leader}, 1s));
+  EXPECT_EQ(world.in_force(leader).size(), 1U);
+}
+
 TEST(MultiPaxosQuorums, ALeaderStaysWhileASuccessorWouldNeedADeadVoter) {
   World world(1, {}, test::membership_of({1, 2, 3, 4, 5}), 4096, {.accept_quorum = 1});
   const NodeId leader = world.lead();
