@@ -26,14 +26,16 @@ std::optional<std::string> Changes::committed(Index index, Epoch epoch, const Me
       told && (told.mapped().epoch != epoch || !same_members(told.mapped().members, membership.members)))
     return "the change to members " + names(told.mapped().members) + " was told as done, and at its index " +
            to_string(index) + " members " + names(membership.members) + " are committed";
-  if (const auto awaited = std::exchange(awaited_, {});
-      awaited && !same_members(*awaited, membership.members))
-    return "the change to members " + names(*awaited) +
-           " was told as done, and the next that is committed, at index " + to_string(index) +
-           ", is to members " + names(membership.members);
   if (committed_.size() == 1 || explained(committed_.size() - 1)) return std::nullopt;
   return "members " + names(membership.members) + " are committed at index " + to_string(index) +
          ", for which nobody asked who was not refused";
+}
+
+std::optional<std::string> Changes::next_generation(const LogCopies& copies) {
+  copies_ = &copies;
+  if (told_.empty()) return std::nullopt;
+  return "the change to members " + names(told_.begin()->second.members) +
+         " was told as done, and its generation ends without it";
 }
 
 std::size_t Changes::asked(std::vector<Member> members) {
@@ -61,16 +63,6 @@ bool Changes::happened(const Asked& asked) const {
 std::optional<std::string> Changes::done(std::size_t number) {
   const Asked& asked = asked_[number];
   return happened(asked) ? std::nullopt : lasts(asked);
-}
-
-std::optional<std::string> Changes::done_unseen(std::size_t number) {
-  const Asked& asked = asked_[number];
-  if (happened(asked)) return std::nullopt;
-  if (awaited_ && !same_members(*awaited_, asked.members))
-    return "the changes to members " + names(*awaited_) + " and " + names(asked.members) +
-           " are both told as done, and neither is committed";
-  awaited_ = asked.members;
-  return std::nullopt;
 }
 
 std::optional<std::string> Changes::lasts(const Asked& asked) {

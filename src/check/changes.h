@@ -25,11 +25,11 @@ class Changes {
 
   // Each in the order of the log, the initial configuration first.
   [[nodiscard]] std::optional<std::string> committed(Index index, Epoch epoch, const Membership& membership);
+  // The keyspace goes on with these logs. What the former ones hold and have not committed is void.
+  [[nodiscard]] std::optional<std::string> next_generation(const LogCopies& copies);
 
   [[nodiscard]] std::size_t asked(std::vector<Member> members);  // its number
   [[nodiscard]] std::optional<std::string> done(std::size_t number);
-  // The same where the logs are not seen: what is committed next must be this change, unless it is already.
-  [[nodiscard]] std::optional<std::string> done_unseen(std::size_t number);
   [[nodiscard]] std::optional<std::string> refused(std::size_t number);
   // The last that was told before it was committed: a read that comes now must see it.
   [[nodiscard]] Index last_told() const { return told_.empty() ? Index() : told_.rbegin()->first; }
@@ -52,7 +52,6 @@ class Changes {
   std::vector<std::vector<Member>> committed_;
   std::vector<Asked> asked_;
   std::map<Index, Told> told_;
-  std::optional<std::vector<Member>> awaited_;  // told as done, in a log that is not seen
 };
 
 }  // namespace quorate::check

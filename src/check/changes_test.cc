@@ -72,24 +72,20 @@ TEST_F(ChangesTest, FindsAToldChangeWhosePlaceAnotherTakes) {
   EXPECT_TRUE(commit(1, {1, 3}));
 }
 
-TEST_F(ChangesTest, WaitsForWhatIsToldWhereLogsAreNotSeen) {
+TEST_F(ChangesTest, FindsAToldChangeBehindTheEndOfItsGeneration) {
   const auto change = ask({1, 2});
-  EXPECT_FALSE(changes_.done_unseen(change));
-  EXPECT_FALSE(commit(1, {1, 2}));
-  EXPECT_FALSE(commit(2, {1, 2})) << "the end of the change";
-  EXPECT_FALSE(changes_.done_unseen(change));
+  append(1, true);
+  EXPECT_FALSE(changes_.done(change));
+  const LogCopies next;
+  EXPECT_TRUE(changes_.next_generation(next));
 }
 
-TEST_F(ChangesTest, FindsAToldChangeThatAnotherReplacesWhereLogsAreNotSeen) {
+TEST_F(ChangesTest, FindsAChangeThatIsToldByAGenerationThatIsOver) {
   const auto change = ask({1, 2});
-  (void)ask({1, 3});
-  EXPECT_FALSE(changes_.done_unseen(change));
-  EXPECT_TRUE(commit(1, {1, 3}));
-}
-
-TEST_F(ChangesTest, FindsTwoToldChangesOfWhichNeitherHappened) {
-  EXPECT_FALSE(changes_.done_unseen(ask({1, 2})));
-  EXPECT_TRUE(changes_.done_unseen(ask({1, 3})));
+  append(1, true);
+  const LogCopies next;
+  EXPECT_FALSE(changes_.next_generation(next));
+  EXPECT_TRUE(changes_.done(change));
 }
 
 TEST_F(ChangesTest, FindsARefusedChangeThatHappens) {

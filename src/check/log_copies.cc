@@ -6,7 +6,9 @@ namespace quorate::check {
 
 void LogCopy::recovered(const Recovered& recovered, const Membership& initial, const Standing& standing) {
   *this = LogCopy{};
-  const Ballot ballot = standing.ballot.value_or(Ballot());
+  // A node that begins a generation has no record yet. It is in the epoch of its state, at each start.
+  const Ballot ballot =
+      standing.ballot.value_or(Ballot{recovered.snapshot ? recovered.snapshot->epoch : Epoch(), {}});
   if (standing.synchronised) synchronised_.emplace_back(Ticket(), *standing.synchronised);
   epoch_ = ballot.epoch;
   ballots_.emplace_back(Ticket(), ballot);

@@ -21,6 +21,7 @@ std::optional<std::string> LogMatching::append(NodeId node, Log& log, const Entr
 void LogMatching::restart_at(Log& log, const SnapshotMeta& meta) {
   log = Log{};
   log.base = meta.index;
+  if (log.base == begins_) return;
   const auto known = chains_.find({meta.index.value, meta.epoch.value});
   log.known_base = known != chains_.end();
   if (log.known_base) log.base_chain = known->second;
@@ -35,7 +36,7 @@ std::optional<std::string> LogMatching::recovered(NodeId node, const Recovered& 
   }
   const Entry& first = recovered.log.front();
   log.base = first.index.prev();
-  log.known_base = log.base.none();
+  log.known_base = log.base == begins_;
   if (recovered.snapshot && recovered.snapshot->index == log.base) restart_at(log, *recovered.snapshot);
   std::size_t taken = 0;
   // The log may begin below the snapshot: then its first entry tells the chain, if it was seen before.

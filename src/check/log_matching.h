@@ -18,6 +18,9 @@ namespace quorate::check {
 
 class LogMatching {
  public:
+  // The logs begin behind this index, all from the same state.
+  explicit LogMatching(Index begins = {}) : begins_(begins) {}
+
   // `node` starts with what it recovered.
   [[nodiscard]] std::optional<std::string> recovered(NodeId node, const Recovered& recovered);
   // `node` issued this durable write (it may be lost in a crash; recovered() then tells).
@@ -55,6 +58,7 @@ class LogMatching {
   std::optional<std::string> append(NodeId node, Log& log, const Entry& entry);
   void restart_at(Log& log, const SnapshotMeta& meta);
 
+  Index begins_;
   std::unordered_map<NodeId, Log> logs_;
   std::unordered_map<Key, Fingerprint, KeyHash> chains_;  // of every log that ever held this entry
   Index committed_;

@@ -26,6 +26,14 @@ TEST(LogMatching, FindsTwoEntriesOfOneEpochAtOneIndex) {
   EXPECT_TRUE(logs.written(b, append({entry(1, 1, "y")})));
 }
 
+TEST(LogMatching, JudgesLogsThatBeginBehindAState) {
+  LogMatching logs(Index(7));
+  const SnapshotMeta state{Index(7), Epoch(3), {}, {}};
+  EXPECT_FALSE(logs.recovered(a, {{}, state, {entry(8, 4, "x")}}));
+  EXPECT_FALSE(logs.recovered(b, {{}, state, {}}));
+  EXPECT_TRUE(logs.written(b, append({entry(8, 4, "y")})));
+}
+
 TEST(LogMatching, FindsEqualEntriesBehindDifferentOnes) {
   LogMatching logs;
   EXPECT_FALSE(logs.written(a, append({entry(1, 1, "x"), entry(2, 3, "z")})));

@@ -1,7 +1,7 @@
 # One run of a keyspace. The installed library has it, so it must not need the server's models or command line.
 quorate_library(world
   SOURCES register_model.cc register_workload.cc faults.cc newer_version.cc network.cc acceptor_judge.cc checks.cc
-          durable_shadow.cc read_judge.cc skeptic.cc trace.cc disk_faults.cc damaged_frame.cc lies.cc ambush.cc
+          protocol_judge.cc durable_shadow.cc read_judge.cc skeptic.cc trace.cc disk_faults.cc damaged_frame.cc lies.cc ambush.cc
           ambush_hunt.cc node.cc node_log.cc node_timers.cc node_trace.cc clients.cc lasting_partition.cc world.cc
           world_disks.cc world_faults.cc world_majority.cc world_operators.cc world_recovery.cc world_together.cc
           world_trial.cc

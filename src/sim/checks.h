@@ -1,8 +1,9 @@
-// All that is judged while a run goes on, fed by the probes around the protocols. The first thing found
-// broken is kept; everything behind it is consequence.
+// All that is judged while a run goes on, fed by the probes around the protocols. What holds for the
+// keyspace is judged here, and what holds for a protocol by the judge of its generation.
 #pragma once
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <optional>
 #include <span>
@@ -11,55 +12,44 @@
 #include <vector>
 
 #include "check/changes.h"
-#include "check/commitment.h"
 #include "check/digest_agreement.h"
 #include "check/durability.h"
-#include "check/election_safety.h"
 #include "check/electorate.h"
 #include "check/log_copies.h"
-#include "check/log_matching.h"
 #include "check/removal.h"
 #include "check/state_machine_safety.h"
-#include "check/vote_quorum.h"
+#include "core/descriptor.h"
 #include "core/entry.h"
-#include "core/witness.h"
 #include "replica/operations.h"
-#include "sim/acceptor_judge.h"
 #include "sim/admission.h"
 #include "sim/companion.h"
+#include "sim/protocol_judge.h"
+#include "sim/verdict.h"
 #include "sim/workload_model.h"
 
 namespace quorate::sim {
 
 class Checks {
  public:
-  // What is judged beside what holds for every log depends on the protocol's nature.
-  Checks(const WorkloadModel& model, const Witness& witness, check::QuorumRule rule = {})
-      : model_(&model), witness_(&witness), acceptors_(witness, rule) {}
+  // The keyspace begins with `first`, and may change to those of `later`, which outlive the checks.
+  Checks(const WorkloadModel& model, const Descriptor& first, std::span<const Descriptor> later = {});
 
-  void fail(std::string property, std::string what) {
-    if (!failure_) failure_ = {std::move(property), std::move(what)};
-  }
-  struct Failure {
-    std::string property;
-    std::string what;
-  };
-  [[nodiscard]] const std::optional<Failure>& failure() const { return failure_; }
+  void fail(std::string property, std::string what) { verdict_.fail(std::move(property), std::move(what)); }
+  [[nodiscard]] const std::optional<Verdict::Failure>& failure() const { return verdict_.failure(); }
 
   void tell(Companion& companion) { companion_ = &companion; }  // of commands
   // This node does and says anything: nothing of it is judged, nor believed.
   void distrust(NodeId node) { liars_ |= check::set_of(node); }
-  void founded(const Membership& initial) {
-    removal_.committed(Index(), initial);
-    (void)changes_.committed(Index(), Epoch(), initial);
-  }
+  void founded(const Membership& initial);
   // A change of members is asked for; `change_ended` is to be told its number, and how it ended.
   [[nodiscard]] std::size_t change_asked(std::vector<Member> members) {
     return changes_.asked(std::move(members));
   }
   void change_ended(std::size_t number, const replica::Outcome<Bytes>& outcome);
   // Its state holds what was applied up to `applied`.
-  void started(NodeId node, const Recovered& recovered, const Membership& initial, Index applied);
+  void started(NodeId node, const Recovered& recovered, Index applied);
+  // Its protocol of this generation was made from `recovered`. Tickets are that protocol's from now on.
+  void runs(NodeId node, std::uint64_t generation, const Recovered& recovered, const Membership& initial);
   // A state up to here is durable: its own, or one that it received.
   void state_durable(NodeId node, Index upto) {
     Index& known = states_[node];
@@ -70,11 +60,8 @@ class Checks {
   void wrote(NodeId node, Ticket ticket, const std::vector<Write>& writes);
   void durable(NodeId node, Ticket upto);                  // as the node is told
   void sends(NodeId node, NodeId to, const Bytes& frame);  // it leaves
-  void lost(NodeId node) { copies_.lost(node); }           // it will never come back
+  void lost(NodeId node);                                  // it will never come back
   void committed(NodeId node, const std::vector<Entry>& entries);
-  // Of a run that changes its protocol: what counts is judged, whoever committed it.
-  void judge_no_protocol() { protocols_ = false; }
-  void committed_in(NodeId node, std::uint64_t generation, const std::vector<Entry>& entries);
   // It may never have seen what is in front of that being applied.
   void went_on_from(NodeId node, Index index) {
     safety_.position(node, index);
@@ -111,70 +98,53 @@ class Checks {
 
   [[nodiscard]] auto place_of(std::uint64_t command) const { return durability_.place_of(command); }
   [[nodiscard]] Index last_committed() const { return safety_.last(); }
-  // The least index that answers a read asked now. Where a read rides on a slot that is won after it came,
-  // none that was decided before.
-  [[nodiscard]] Index fresh_from() const {
-    return witness_->nature().reads_take_slots ? safety_.last().next()
-                                               : std::max(safety_.last(), changes_.last_told());
-  }
+  // The least index that answers a read asked of this node now. Where a read rides on a slot that is won
+  // after it came, none that was decided before.
+  [[nodiscard]] Index fresh_from(NodeId node) const;
   // In force as of the last committed membership entry; unset until there is one.
   [[nodiscard]] const std::optional<Membership>& membership() const { return membership_; }
-  // By which a node counts quorums, where that is told by its log.
-  [[nodiscard]] const Membership* members_at(NodeId node) const {
-    const auto* copy = copies_.find(node);
-    return copy != nullptr ? &copy->membership() : nullptr;
-  }
-  [[nodiscard]] std::size_t epochs() const { return elections_.epochs(); }
-  [[nodiscard]] Epoch latest_epoch() const { return latest_epoch_; }  // in which one leads
-  // An operator, or whoever asked for it, is told that leadership was handed over to `to`, by a node that is
-  // in this epoch.
-  void handed_over(NodeId to, Epoch epoch);
-  [[nodiscard]] const check::LogCopies& copies() const { return copies_; }
+  [[nodiscard]] const ProtocolJudge& judge_of(NodeId node) const { return judges_[generation_of(node)]; }
+  [[nodiscard]] std::size_t epochs() const;  // of all generations
+  // An operator is told that leadership was handed over to `to`, by a node that is in this epoch.
+  void handed_over(NodeId by, NodeId to, Epoch epoch);
+  // Of the last generation.
+  [[nodiscard]] Epoch latest_epoch() const { return judges_.back().latest_epoch(); }
+  [[nodiscard]] const check::LogCopies& copies() const { return judges_.back().copies(); }
 
  private:
   [[nodiscard]] bool lies(NodeId node) const { return (liars_ & check::set_of(node)) != 0; }
   void take(const char* property, std::optional<std::string> broken) {
     if (broken) fail(property, std::move(*broken));
   }
-  void take(AcceptorJudge::Found found) {
-    if (found) fail(found->property, std::move(found->what));
+  [[nodiscard]] std::uint64_t generation_of(NodeId node) const {
+    const auto at = generations_.find(node);
+    return at == generations_.end() ? 0 : at->second;
   }
-  [[nodiscard]] bool copied() const { return witness_->nature().order == witness::Order::log; }
-  [[nodiscard]] check::Standing standing_in(std::span<const Write> writes) const;
   void first_committed(const Entry& entry);
-  [[nodiscard]] bool ends_generation(const replica::CommandBatch& batch) const;
-  void count_votes(NodeId node);
-  void judge_changes(NodeId node, const std::vector<Write>& writes);
+  void succeed(const replica::Command& command, const Entry& entry);
   void judge_cut(NodeId node, const std::vector<Write>& writes);
-  void judge_successor(NodeId leader, NodeId to);
 
   const WorkloadModel* model_;
   Companion* companion_ = nullptr;
-  const Witness* witness_;
-  bool protocols_ = true;
-  std::vector<Index> ends_;  // of generations
+  Verdict verdict_;
+  std::span<const Descriptor> later_;
+  std::deque<ProtocolJudge> judges_;             // by generation
+  std::vector<Index> ends_;                      // of all generations but the last
+  std::map<NodeId, std::uint64_t> generations_;  // that each node runs
   check::StateMachineSafety safety_;
-  check::ElectionSafety elections_;
-  check::LogMatching logs_;
-  check::LogCopies copies_;
-  check::Commitment commitment_{copies_};
-  check::VoteQuorum votes_;
-  AcceptorJudge acceptors_;
-  Epoch latest_epoch_;
-  witness::Pledges pledges_;  // of the message that is looked at
   Admission admission_;
   check::Durability durability_;
   check::DigestAgreement digests_;
   check::DigestAgreement sessions_;
   check::Removal removal_;
-  check::Changes changes_{copies_};
+  check::Changes changes_;
+  Membership initial_;
   std::optional<Membership> membership_;
   Index membership_index_;
   std::map<NodeId, Restores> restores_;
   std::map<NodeId, Index> states_;  // durable up to here
-  std::map<Epoch, NodeId> leaders_;
+  check::NodeSet lost_ = 0;
   check::NodeSet liars_ = 0;
-  std::optional<Failure> failure_;
 };
 
 }  // namespace quorate::sim

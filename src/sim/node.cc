@@ -15,7 +15,6 @@
 #include "sim/newer_version.h"
 #include "sim/probe.h"
 #include "sim/skeptic.h"
-#include "sim/successive.h"
 
 namespace quorate::sim {
 
@@ -117,7 +116,7 @@ bool Node::start() {
         .field("log_last", recovered.log.empty() ? 0 : recovered.log.back().index.value)
         .field("snapshot", recovered.snapshot ? recovered.snapshot->index.value : 0);
   }
-  stage_->checks.started(id_, recovered, initial_, replica::State::read_applied(**live).index);
+  stage_->checks.started(id_, recovered, replica::State::read_applied(**live).index);
   auto settings = stage_->tuning.settings;
   settings.self = id_;
   settings.initial = initial_;
@@ -134,7 +133,7 @@ bool Node::start() {
                                                 stage_->model.create());
   if (!stage_->options.changes.empty() && replica_->generation_begins() > logged)
     stage_->checks.went_on_from(id_, replica_->generation_begins());
-  generation_ = replica_->generation().number;
+  judge_protocol();
   Env now = env();
   replica_->start(now);
   settle();
@@ -143,19 +142,24 @@ bool Node::start() {
 
 // As it is made here: the checks see what it does.
 Descriptor Node::watched(Descriptor protocol) {
-  protocol.make = [this, make = protocol.make](const replicated_log::Settings& settings,
-                                               Recovered recovered) {
+  protocol.make = [this, make = protocol.make, witness = protocol.witness](
+                      const replicated_log::Settings& settings, Recovered recovered) {
+    made_ = Made{recovered, settings.initial};
     auto inner = make(settings, std::move(recovered));
     if (runs_newer_) inner = std::make_unique<NewerVersion>(std::move(inner));
-    if (!stage_->options.changes.empty())
-      return std::unique_ptr<replicated_log::Protocol>(
-          std::make_unique<Successive>(id_, std::move(inner), stage_->checks, generation_));
-    auto probe = std::make_unique<Probe>(id_, std::move(inner), settings, stage_->options.witness(),
-                                         stage_->checks, stage_->reads);
+    auto probe =
+        std::make_unique<Probe>(id_, std::move(inner), settings, *witness, stage_->checks, stage_->reads);
     probe_ = probe.get();
     return std::unique_ptr<replicated_log::Protocol>(std::move(probe));
   };
   return protocol;
+}
+
+// While a protocol is made, the replica can not be asked for its generation yet.
+void Node::judge_protocol() {
+  const auto made = std::exchange(made_, std::nullopt);
+  if (made) stage_->checks.runs(id_, replica_->generation().number, made->from, made->initial);
+  earlier_tickets_ = submitted_;
 }
 
 void Node::stop(storage::MemoryDisk::Survival survival, const char* reason) {
@@ -378,9 +382,12 @@ void Node::write_log(Duration rest) {
 void Node::log_durable(Ticket upto) {
   syncing_ = submitted_ > upto;
   if (syncing_) begin_sync();
-  stage_->checks.durable(id_, upto);  // in front of what waits for it
   Env now = env();
-  if (probe_ != nullptr) probe_->durable(now.now, upto);
+  if (upto > earlier_tickets_) {
+    const Ticket own(upto.value - earlier_tickets_.value);
+    stage_->checks.durable(id_, own);  // in front of what waits for it
+    probe_->durable(now.now, own);
+  }
   replica_->persisted(now, upto);
 }
 
@@ -436,7 +443,7 @@ void Node::leader_changed(NodeId leader, Epoch epoch) {
 }
 
 void Node::generation_changed(const replica::Generation& generation) {
-  generation_ = generation.number;
+  judge_protocol();
   stage_->checks.went_on_from(id_, replica_->generation_begins());
   if (stage_->trace != nullptr)
     Trace::Line(*stage_->trace, stage_->now, "generation")

@@ -107,6 +107,7 @@ class Node final : public replica::Host {
   void took_place();
   void read_log_again();
   [[nodiscard]] Descriptor watched(Descriptor protocol);
+  void judge_protocol();
   void dispatch(Event&& event);
   void judge_removed();
   void fire(TimerId id, std::uint64_t stamp);
@@ -147,7 +148,13 @@ class Node final : public replica::Host {
   std::uint64_t process_ = 0;  // stamp of its events
   std::unique_ptr<storage::Wal> log_;
   std::unique_ptr<replica::Replica> replica_;
-  Probe* probe_ = nullptr;  // around its protocol; none where that changes
+  Probe* probe_ = nullptr;  // around its protocol
+  struct Made {             // a protocol that the checks do not know of yet
+    Recovered from;
+    Membership initial;
+  };
+  std::optional<Made> made_;
+  Ticket earlier_tickets_;  // the last of earlier generations: each protocol counts its own from 1
   std::vector<Timer> timers_;
   Ticket submitted_;
   std::size_t unsynced_groups_ = 0;
@@ -175,7 +182,6 @@ class Node final : public replica::Host {
   Grounds grounds_;  // when that was last judged
   NodeId leader_;
   Epoch epoch_;
-  std::uint64_t generation_ = 0;
 
   std::string refusal_;
   int refusals_ = 0;

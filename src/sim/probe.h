@@ -118,7 +118,10 @@ class Probe final : public replicated_log::Protocol {
   // Asked again, it is the same read: an answer to what was asked first is fresh enough.
   void asked(const replicated_log::ReadBarrier& read) {
     if (std::ranges::find(asked_, read.id, &ReadJudge::Asked::id) != asked_.end()) return;
-    asked_.push_back({read.id, read.mode, now_, leads_, checks_->latest_epoch(), checks_->fresh_from()});
+    asked_.push_back(asked_now(read.id, read.mode));
+  }
+  [[nodiscard]] ReadJudge::Asked asked_now(std::uint64_t id, replicated_log::ReadMode mode) const {
+    return {id, mode, now_, leads_, checks_->judge_of(node_).latest_epoch(), checks_->fresh_from(node_)};
   }
 
   void judge(std::uint64_t id, Index index) {
@@ -129,9 +132,10 @@ class Probe final : public replicated_log::Protocol {
   }
   void judge(const ReadJudge::Asked& asked, Index index) {
     const bool leads = !asked.leads.none() && asked.leads == leads_;
-    const Membership* members = checks_->members_at(node_);
+    const ProtocolJudge& protocol = checks_->judge_of(node_);
+    const Membership* members = protocol.members_at(node_);
     const auto by = [&](const Membership& counted) {
-      return reads_->ready(node_, asked, index, leads, now_, counted, settings_);
+      return reads_->ready(node_, asked, index, leads, now_, counted, settings_, protocol.rule());
     };
     auto broken = by(members != nullptr ? *members : members_);
     if (broken && members == nullptr && coming_) broken = by(*coming_);
@@ -153,7 +157,7 @@ class Probe final : public replicated_log::Protocol {
     if (std::ranges::find(known, read.id, &ReadJudge::Asked::id) != known.end()) return;
     constexpr std::size_t remembered = 64;  // also after the answer: a late copy is no new request
     if (known.size() == remembered) known.erase(known.begin());
-    known.push_back({read.id, read.mode, now_, leads_, checks_->latest_epoch(), checks_->fresh_from()});
+    known.push_back(asked_now(read.id, read.mode));
   }
   void answers(NodeId to, const witness::Read& read) {
     auto& known = of_others_[to];

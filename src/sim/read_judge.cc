@@ -8,7 +8,8 @@ namespace quorate::sim {
 
 std::optional<std::string> ReadJudge::ready(NodeId node, const Asked& asked, Index index, bool leads,
                                             Instant now, const Membership& membership,
-                                            const replicated_log::Settings& settings) const {
+                                            const replicated_log::Settings& settings,
+                                            check::QuorumRule rule) const {
   if (index < asked.least)
     return fmt::format(
         "node {} calls a read ready at index {}, but only {} is late enough for when it was asked",
@@ -22,8 +23,8 @@ std::optional<std::string> ReadJudge::ready(NodeId node, const Asked& asked, Ind
     return id == node ? micros(now) : id.value <= most_nodes ? known[id.value - 1] : 0;
   };
   const auto voters = membership.voters();
-  const Micros round = rule_.flexible()
-                           ? quorum::agreed_by(rule_.to_write(voters.size()), voters, micros(now), heard)
+  const Micros round = rule.flexible()
+                           ? quorum::agreed_by(rule.to_write(voters.size()), voters, micros(now), heard)
                            : quorum::agreed(membership, micros(now), heard);
   if (round >= micros(asked.at)) return std::nullopt;
   if (asked.mode == replicated_log::ReadMode::lease) {

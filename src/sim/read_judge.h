@@ -30,8 +30,6 @@ class ReadJudge {
  public:
   using Stamp = std::uint64_t;
 
-  explicit ReadJudge(check::QuorumRule rule = {}) : rule_(rule) {}
-
   // A node sends a frame, at this time of its own clock.
   [[nodiscard]] Stamp stamp(std::uint32_t from, std::uint32_t to, Instant local) const {
     return std::uint64_t{micros(local)} << 32U | heard_[from][to];
@@ -54,7 +52,8 @@ class ReadJudge {
   // What is wrong with the answer, of a node that still leads the same epoch if `leads`.
   [[nodiscard]] std::optional<std::string> ready(NodeId node, const Asked& asked, Index index, bool leads,
                                                  Instant now, const Membership& membership,
-                                                 const replicated_log::Settings& settings) const;
+                                                 const replicated_log::Settings& settings,
+                                                 check::QuorumRule rule = {}) const;
 
  private:
   using Micros = std::uint32_t;  // of a node's own clock, which begins within its first hour
@@ -63,7 +62,6 @@ class ReadJudge {
   }
   using Matrix = std::array<std::array<Micros, most_nodes>, most_nodes>;
 
-  check::QuorumRule rule_;
   Matrix heard_{};      // [a][b]: a heard what b sent then, by the clock of b
   Matrix confirmed_{};  // [a][b]: a was told by b that b heard what a sent then, by the clock of a
 };

@@ -42,10 +42,7 @@ struct Stage {
         rng(root),
         network(root.fork(), {}),
         model(workload),
-        checks(workload, opts.witness(), opts.quorums()),
-        reads(opts.quorums()) {
-    if (!opts.changes.empty()) checks.judge_no_protocol();
-  }
+        checks(workload, opts.protocol, opts.changes) {}
 
   const Options& options;
   Rng rng;

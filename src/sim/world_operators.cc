@@ -174,7 +174,7 @@ void World::transfer_leadership(std::uint32_t number, Rng& rng) {
   Env env = node->env();
   node->replica().transfer(env, to->id(), [this, number, node, to](const replica::Outcome<Bytes>& outcome) {
     stage_.coverage.ended(number);
-    if (outcome) stage_.checks.handed_over(to->id(), node->epoch());
+    if (outcome) stage_.checks.handed_over(node->id(), to->id(), node->epoch());
   });
   node->settle();
 }
