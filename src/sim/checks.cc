@@ -7,8 +7,19 @@
 
 namespace quorate::sim {
 
+namespace {
+
+bool in_doubt(replica::Failure failure) {
+  return failure == replica::Failure::timed_out || failure == replica::Failure::stopping;
+}
+
+}  // namespace
+
 Checks::Checks(const WorkloadModel& model, const Descriptor& first, std::span<const Descriptor> later)
-    : model_(&model), later_(later), changes_(judges_.emplace_back(first, Index(), verdict_).copies()) {}
+    : model_(&model),
+      later_(later),
+      changes_(judges_.emplace_back(first, Index(), verdict_).copies()),
+      successions_(std::string(first.name)) {}
 
 void Checks::founded(const Membership& initial) {
   initial_ = initial;
@@ -97,6 +108,7 @@ void Checks::succeed(const replica::Command& command, const Entry& entry) {
   const auto next = std::ranges::find(later_, asked->to, &Descriptor::name);
   if (next == later_.end()) return fail("generations", "the run has no protocol \"" + asked->to + "\"");
   ends_.push_back(entry.index);
+  take("change of protocol", successions_.begun(command.id.origin, asked->to));
   ProtocolJudge& judge = judges_.emplace_back(*next, entry.index, verdict_);
   take("changes", changes_.next_generation(judge.copies()));
   // Who has not come here yet may do so at any time, and vote with an empty log.
@@ -156,9 +168,12 @@ Index Checks::fresh_from(NodeId node) const {
 
 void Checks::change_ended(std::size_t number, const replica::Outcome<Bytes>& outcome) {
   if (outcome) return take("changes", changes_.done(number));
-  const bool unknown =
-      outcome.error() == replica::Failure::timed_out || outcome.error() == replica::Failure::stopping;
-  if (!unknown) take("changes", changes_.refused(number));
+  if (!in_doubt(outcome.error())) take("changes", changes_.refused(number));
+}
+
+void Checks::succession_ended(std::size_t number, const replica::Outcome<replica::Generation>& outcome) {
+  if (outcome) return take("change of protocol", successions_.done(number, outcome->number));
+  if (!in_doubt(outcome.error())) take("change of protocol", successions_.refused(number));
 }
 
 void Checks::applied(NodeId node, Index index, const Bytes& digest, const Bytes& sessions) {

@@ -18,8 +18,10 @@
 #include "check/log_copies.h"
 #include "check/removal.h"
 #include "check/state_machine_safety.h"
+#include "check/successions.h"
 #include "core/descriptor.h"
 #include "core/entry.h"
+#include "replica/generation.h"
 #include "replica/operations.h"
 #include "sim/admission.h"
 #include "sim/companion.h"
@@ -46,6 +48,11 @@ class Checks {
     return changes_.asked(std::move(members));
   }
   void change_ended(std::size_t number, const replica::Outcome<Bytes>& outcome);
+  // The same for a change of protocol.
+  [[nodiscard]] std::size_t succession_asked(NodeId at, std::string protocol) {
+    return successions_.asked(at, std::move(protocol));
+  }
+  void succession_ended(std::size_t number, const replica::Outcome<replica::Generation>& outcome);
   // Its state holds what was applied up to `applied`.
   void started(NodeId node, const Recovered& recovered, Index applied);
   // Its protocol of this generation was made from `recovered`. Tickets are that protocol's from now on.
@@ -138,6 +145,7 @@ class Checks {
   check::DigestAgreement sessions_;
   check::Removal removal_;
   check::Changes changes_;
+  check::Successions successions_;
   Membership initial_;
   std::optional<Membership> membership_;
   Index membership_index_;

@@ -112,11 +112,17 @@ TEST_P(EveryProtocol, WaitsOrGoesOnRightWhenTheDisksOfMostAreDamaged) {
 TEST_P(EveryProtocol, GivesWayToOthersWithAllFaults) {
   Options options = options_for(GetParam());
   options.changes.assign(registry::all().begin(), registry::all().end());
+  std::uint64_t changed = 0;
+  std::uint64_t changed_again = 0;
   run_seeds(options, 1, 30, 2, [&](const Result& result) {
     EXPECT_TRUE(result.ok) << result.property << ": " << result.failure << "\n"
                            << reproduce(options, result.seed);
+    changed += result.successions >= 1 ? 1 : 0;
+    changed_again += result.successions >= 2 ? 1 : 0;
     return result.ok;
   });
+  EXPECT_GE(changed, 10U);
+  EXPECT_GE(changed_again, 3U);
 }
 
 TEST_P(EveryProtocol, RunsTheSameTwiceWithOrWithoutATrace) {

@@ -199,6 +199,7 @@ Result World::run() {
   result.acknowledged = clients_->acknowledged();
   result.unknown = clients_->unknown();
   result.epochs = stage_.checks.epochs();
+  result.successions = stage_.checks.generation();
   result.rejoined = stage_.rejoined;
   result.silent_losses = stage_.silent_losses;
   result.waits = waits_;

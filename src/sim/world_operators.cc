@@ -156,10 +156,12 @@ void World::change_protocol(std::uint32_t number, Rng& rng) {
       continue;
     }
     Env env = node->env();
-    node->replica().change_protocol(env, std::string(next.name),
-                                    [this, number, under_way](const replica::Outcome<replica::Generation>&) {
-                                      if (--*under_way == 0) stage_.coverage.ended(number);
-                                    });
+    const std::size_t request = stage_.checks.succession_asked(node->id(), std::string(next.name));
+    auto answered = [this, number, request, under_way](const replica::Outcome<replica::Generation>& outcome) {
+      stage_.checks.succession_ended(request, outcome);
+      if (--*under_way == 0) stage_.coverage.ended(number);
+    };
+    node->replica().change_protocol(env, std::string(next.name), std::move(answered));
     node->settle();
   }
   if (*under_way == 0) stage_.coverage.ended(number);
