@@ -5,5 +5,5 @@ quorate_library(check
 quorate_test(check
   SOURCES linearizability_test.cc weaker_levels_test.cc state_machine_safety_test.cc election_safety_test.cc
           log_matching_test.cc durability_test.cc digest_agreement_test.cc witness_test.cc commitment_test.cc vote_quorum_test.cc one_value_test.cc quorum_overlap_test.cc
-          removal_test.cc changes_test.cc successions_test.cc
+          removal_test.cc changes_test.cc successions_test.cc stream_order_test.cc
   DEPENDS quorate_check)

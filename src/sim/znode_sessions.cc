@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "core/codec.h"
 #include "models/znode/jute.h"
 #include "models/znode/random_requests.h"
 #include "sim/draw.h"
@@ -16,6 +17,7 @@ namespace {
 namespace znode = models::znode;
 
 constexpr Duration pause_of_a_client = 15ms;
+constexpr std::uint32_t most_under_way = 8;                // writes of one client
 constexpr std::int64_t own_times = std::int64_t{1} << 40;  // those of other clients are below
 
 }  // namespace
@@ -28,6 +30,7 @@ void ZnodeSessions::Ear::event(const znode::Event& event) {
 ZnodeSessions::ZnodeSessions(Stage& stage, Rng rng, std::uint32_t count, Pick pick)
     : stage_(&stage), pick_(std::move(pick)), times_(own_times) {
   for (std::uint32_t i = 0; i < count; ++i) sessions_.push_back({.rng = rng.fork()});
+  pipelines_ = rng.chance(0.6);
 }
 
 void ZnodeSessions::begin() {
@@ -48,7 +51,10 @@ void ZnodeSessions::wake(std::uint32_t number) {
   if (!stopped_)
     stage_->queue.push(stage_->now + exponential(session.rng, pause_of_a_client),
                        {EventKind::companion, 0, 0, number, {}});
-  if (session.busy) return;  // a client has one request at a time
+  if (session.under_way != 0) {
+    if (writes_on(session)) write(number);
+    return;
+  }
   if (!attached(session)) {
     session.node = nullptr;
     if (!stopped_) connect(number);
@@ -69,29 +75,46 @@ void ZnodeSessions::wake(std::uint32_t number) {
     leave(session);
   } else {
     write(number);
+    while (writes_on(session)) write(number);
   }
+}
+
+// Only writes follow each other without an answer. A read would have to wait for them.
+bool ZnodeSessions::writes_on(Session& session) const {
+  if (!pipelines_ || stopped_ || !session.writes || session.under_way >= most_under_way) return false;
+  return attached(session) && !session.node->paused() && !session.node->halted() && session.rng.chance(0.5);
 }
 
 // Nothing comes of it where the node goes meanwhile: then the session is at no node.
 void ZnodeSessions::send(std::uint32_t number, const znode::Command& command,
                          std::function<void(Session&, const znode::Answer&)> then) {
   Session& session = sessions_[number];
-  session.busy = true;
+  // As at ZooKeeper's port, the requests of a connection are a stream. Their times number them.
+  const auto* request = std::get_if<znode::Request>(&command);
+  const std::uint64_t stream = request != nullptr ? request->attachment : 0;
+  const auto place = static_cast<std::uint64_t>(request != nullptr ? request->time : 0);
+  if (stream != 0) order_.given(stream, place);
+  session.writes = stream != 0;
+  ++session.under_way;
   ++open_;
   const Bytes bytes = znode::encode(command);
   Node& node = *session.node;
   Env env = node.env();
-  node.replica().propose(env, bytes, [this, number, bytes, then](const replica::Outcome<Bytes>& outcome) {
+  auto done = [this, number, stream, place, bytes, then](const replica::Outcome<Bytes>& outcome) {
     Session& asker = sessions_[number];
-    asker.busy = false;
+    --asker.under_way;
     --open_;
     if (!outcome) {
+      if (stream != 0) order_.given_up(stream, place);
       asker.node = nullptr;
       return;
     }
+    if (stream != 0) judge_order(order_.answered(stream, place));
     answered(bytes, *outcome);
-    then(asker, znode::parse_answer(*outcome));
-  });
+    // A failure ends the connection. Later answers do not reach the client.
+    if (stream == 0 || asker.node != nullptr) then(asker, znode::parse_answer(*outcome));
+  };
+  node.replica().propose(env, bytes, std::move(done), stream);
   if (!node.up()) return;
   node.gather();
   node.settle();
@@ -225,6 +248,10 @@ void ZnodeSessions::write(std::uint32_t number) {
 }
 
 void ZnodeSessions::committed(const replica::Command& command, Index index) {
+  const auto decoded = codec::decode<znode::Command>(command.body);
+  const auto* request = decoded ? std::get_if<znode::Request>(&*decoded) : nullptr;
+  if (request != nullptr && request->session != 0)
+    judge_order(order_.executed(request->attachment, static_cast<std::uint64_t>(request->time)));
   const auto drift = stage_->tuning.drift_ppm;
   const auto told = [&](const ZnodeChronicle::Ending& session, const char* what) {
     fail("session",
@@ -255,7 +282,7 @@ void ZnodeSessions::answered(const Bytes& command, const Bytes& result) {
 
 void ZnodeSessions::final_checks() {
   for (Session& session : sessions_) {
-    if (attached(session) && !session.busy) listen(session);
+    if (attached(session) && session.under_way == 0) listen(session);
   }
 }
 

@@ -3,6 +3,7 @@
 // chronicle: an answer is the same everywhere, to the byte; a read is of a state that was, never older than
 // what the client has seen; who watches is told of a change before he can read it, also where he came from
 // elsewhere meanwhile; a session lasts as long as it is heard from, and comes back as itself or not at all.
+// In some runs clients write without waiting for answers. The writes of one connection keep their order.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "check/stream_order.h"
 #include "models/znode/znode_model.h"
 #include "sim/companion.h"
 #include "sim/node.h"
@@ -60,7 +62,8 @@ class ZnodeSessions final : public Companion {
     std::map<std::string, std::int64_t> watched{};  // and the mzxid it was seen with; 0: it was not there
     bool everything = false;                        // is watched, too
     std::size_t next = 0;                           // change that it is to be told of
-    bool busy = false;
+    std::uint32_t under_way = 0;                    // commands
+    bool writes = false;                            // the last of them is a write
   };
 
   [[nodiscard]] static bool attached(const Session& session);
@@ -75,6 +78,10 @@ class ZnodeSessions final : public Companion {
   void judge(Session& session, const Told& told);
   void read(Session& session);
   void write(std::uint32_t number);
+  [[nodiscard]] bool writes_on(Session& session) const;
+  void judge_order(std::optional<std::string> broken) {
+    if (broken) fail("stream order", std::move(*broken));
+  }
   void fail(const char* property, std::string what) { stage_->checks.fail(property, std::move(what)); }
 
   Stage* stage_;
@@ -82,6 +89,8 @@ class ZnodeSessions final : public Companion {
   std::vector<Session> sessions_;
   std::deque<Ear> ears_;
   ZnodeChronicle chronicle_;
+  check::StreamOrder order_;
+  bool pipelines_ = false;
   std::int64_t times_ = 0;
   models::znode::Attachment attachments_ = 0;
   std::uint32_t open_ = 0;
