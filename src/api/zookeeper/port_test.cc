@@ -104,6 +104,24 @@ TEST(ZookeeperPort, RequestsAreCarriedOutAndAnsweredInOrder) {
   for (const std::int32_t xid : {3, 4, 5}) EXPECT_EQ(client.reply().xid, xid);
 }
 
+// The node keeps the order of commands only within a stream.
+TEST(ZookeeperPort, TheWritesOfEachConnectionAreAStreamOfTheirOwn) {
+  Served served;
+  WireClient one(served);
+  one.open(7);
+  WireClient other(served);
+  other.open(8);
+  const auto& streams = served.node.streams;
+  one.ask(1, OpCode::set_data, set_a);
+  one.ask(2, OpCode::set_data, set_a);
+  ASSERT_TRUE(one.raw().until([&] { return streams.size() == 2; }));
+  other.ask(1, OpCode::set_data, set_a);
+  ASSERT_TRUE(other.raw().until([&] { return streams.size() == 3; }));
+  EXPECT_THAT(streams, ::testing::Each(::testing::Ne(0U)));
+  EXPECT_EQ(streams[0], streams[1]);
+  EXPECT_NE(streams[0], streams[2]);
+}
+
 TEST(ZookeeperPort, AReconfigRunsAloneAndIsAnsweredInItsPlace) {
   Served served;
   WireClient client(served);

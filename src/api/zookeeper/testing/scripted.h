@@ -62,7 +62,7 @@ class ScriptedModel final : public znode::ZnodeModel {
 
 class ScriptedNode final : public Backend {
  public:
-  void propose(Bytes command, replica::Done done, std::uint64_t) override {
+  void propose(Bytes command, replica::Done done, std::uint64_t stream) override {
     if (crowded) return done(std::unexpected(replica::Failure::overloaded));
     auto decoded = codec::decode<znode::Command>(command).value();
     if (std::holds_alternative<znode::Touch>(decoded)) {
@@ -73,6 +73,7 @@ class ScriptedNode final : public Backend {
         lost.push_back(std::move(done));
       return;
     }
+    if (std::holds_alternative<znode::Request>(decoded)) streams.push_back(stream);
     proposed.emplace_back(std::move(decoded), std::move(done));
   }
   void administer(znode::Request request, replica::Done done) override {
@@ -100,6 +101,7 @@ class ScriptedNode final : public Backend {
   bool reachable = true;
   bool crowded = false;
   std::deque<std::pair<znode::Command, replica::Done>> proposed;
+  std::vector<std::uint64_t> streams;  // of all requests that were proposed
   std::deque<replica::ReadDone> barriers;
   std::vector<znode::Touch> touches;
   std::vector<replica::Done> lost;
