@@ -26,8 +26,9 @@ void SlotLog::ask(Env&, const replicated_log::Propose& r, Out& out) {
   }
   std::size_t bytes = 0;
   for (const auto& payload : r.payloads) bytes += payload.size();
+  // A proposal that is larger than the bound must not be refused for ever.
   if (queue_.size() + r.payloads.size() > options_.max_queued ||
-      queued_bytes_ + bytes > options_.max_queued_bytes) {
+      (queued_bytes_ != 0 && queued_bytes_ + bytes > options_.max_queued_bytes)) {
     return out.emit(Refused{r.id, Refusal::busy, self_});
   }
   for (const auto& payload : r.payloads) {

@@ -158,6 +158,16 @@ TEST(Slots, OverloadIsRefused) {
   EXPECT_EQ(world.nodes[n1].refused[0].reason, rl::Refusal::busy);
 }
 
+TEST(Slots, AProposalBeyondTheBoundOnBytesIsTakenWhenNothingWaits) {
+  auto world = three();
+  lead(world);
+  const Bytes large = Bytes::adopt(std::string(Options().max_queued_bytes + 1, 'x'));
+  world.cluster.drop = [](NodeId, NodeId, const Bytes&) { return true; };
+  world.cluster.ask(n1, rl::Propose{77, {large}});
+  world.cluster.run_for(1ms);
+  EXPECT_TRUE(world.nodes[n1].refused.empty());
+}
+
 // An acceptor is bound in a slot until the slot's value is in its log (Paxos Made Simple §2.5), although it
 // heard what was decided there.
 // 1. Slot g is decided by 1 and 2, the slot behind it by 1 and 3; nobody else hears of either.
