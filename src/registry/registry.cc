@@ -28,17 +28,18 @@ constexpr std::size_t replicas_for(std::size_t f) { return 3 * f + 1; }
 
 std::vector<Write> state_alone(const SnapshotMeta& state) { return {SnapshotTaken{state}}; }
 
+std::unique_ptr<agreement::Protocol> paxos_in_slot(const agreement::Settings& settings, Recovered records) {
+  return paxos::make_paxos(settings, std::move(records));
+}
+
 std::unique_ptr<replicated_log::Protocol> slots_over_paxos(const Settings& settings, Recovered recovered) {
-  const auto agreement = [](const agreement::Settings& of_slot, Recovered records) {
-    return paxos::make_paxos(of_slot, std::move(records));
-  };
-  return slots::make_slot_log(settings, std::move(recovered), agreement);
+  return slots::make_slot_log(settings, std::move(recovered), paxos_in_slot);
 }
 
 }  // namespace
 
 std::span<const Descriptor> detail::registered() {
-  static const auto paxos_log = slots::witness_over(paxos::witness());
+  static const auto paxos_log = slots::witness_over(paxos::witness(), paxos_in_slot);
   static const std::vector<Descriptor> protocols{
       {.name = "raft",
        .title = "Raft",

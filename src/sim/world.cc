@@ -76,6 +76,10 @@ void World::tune() {
     replica.max_pending_bytes = small.between(2'000, 20'000);
     replica.flush_after_bytes = small.between(500, 10'000);
     replica.recent_bytes = small.between(4, 2'000);
+    for (Descriptor& later : options_.changes) {
+      if (later.name == options_.protocol.name) continue;  // nodes make that one from `protocol`
+      if (auto make = later.witness->confined(small)) later.make = std::move(make);
+    }
   }
   tuning.segment_bytes = rng.between(4, 64) << 10U;
   tuning.sync_time = rng.chance(0.8) ? rng.between(Duration(20us), Duration(1ms))

@@ -14,12 +14,13 @@ namespace {
 
 class SlotWitness final : public WitnessOf<Message, Value, Configuration> {
  public:
-  explicit SlotWitness(const Witness& agreement)
+  SlotWitness(const Witness& agreement, AgreementFactory make)
       : WitnessOf({.order = witness::Order::slots,
                    .epochs = false,
                    .reads_take_slots = true,
                    .window = Options{}.window}),
-        agreement_(&agreement) {}
+        agreement_(&agreement),
+        make_(std::move(make)) {}
 
   void written(std::span<const Write> writes, witness::Pledges& into) const override {
     for (const Write& write : writes) {
@@ -54,6 +55,17 @@ class SlotWitness final : public WitnessOf<Message, Value, Configuration> {
     if (!value || value->origin.none()) return std::string(encoded);
     if (value->kind == EntryKind::noop) return "no-op";
     return value->kind == EntryKind::membership ? "membership" : value->payload.str();
+  }
+
+  // The window stays: the judges count on the one of the nature.
+  replicated_log::Factory confined(Rng& rng) const override {
+    Options options;
+    options.max_queued = rng.between(1, 8);
+    options.max_queued_bytes = rng.between(1, 4'000);
+    options.max_reads = rng.between(2, 20);
+    return [options, make = make_](const replicated_log::Settings& settings, Recovered recovered) {
+      return make_slot_log(settings, std::move(recovered), make, options);
+    };
   }
 
   Bytes forge(Choices& choices, const Bytes& /*value*/) const override {
@@ -103,12 +115,13 @@ class SlotWitness final : public WitnessOf<Message, Value, Configuration> {
   }
 
   const Witness* agreement_;
+  AgreementFactory make_;
 };
 
 }  // namespace
 
-std::unique_ptr<const Witness> witness_over(const Witness& agreement) {
-  return std::make_unique<SlotWitness>(agreement);
+std::unique_ptr<const Witness> witness_over(const Witness& agreement, AgreementFactory make) {
+  return std::make_unique<SlotWitness>(agreement, std::move(make));
 }
 
 }  // namespace quorate::slots

@@ -4,10 +4,11 @@
 #include <memory>
 
 #include "core/witness.h"
+#include "replog/slots/instances.h"
 
 namespace quorate::slots {
 
-// `agreement` is how they see what decides within a slot; it outlives the result.
-[[nodiscard]] std::unique_ptr<const Witness> witness_over(const Witness& agreement);
+// `agreement` is how they see what decides within a slot; it outlives the result. `make` makes what decides.
+[[nodiscard]] std::unique_ptr<const Witness> witness_over(const Witness& agreement, AgreementFactory make);
 
 }  // namespace quorate::slots

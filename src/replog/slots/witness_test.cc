@@ -11,7 +11,7 @@ namespace quorate::slots::witness_test {
 namespace {
 
 const Witness& log() {
-  static const auto witness = witness_over(paxos::witness());
+  static const auto witness = witness_over(paxos::witness(), nullptr);
   return *witness;
 }
 Bytes in_slot(std::uint64_t slot, const paxos::Message& message) {
