@@ -115,6 +115,7 @@ class Checks {
   // An operator is told that leadership was handed over to `to`, by a node that is in this epoch.
   void handed_over(NodeId by, NodeId to, Epoch epoch);
   // Of the last generation.
+  [[nodiscard]] const ProtocolJudge& last_judge() const { return judges_.back(); }
   [[nodiscard]] Epoch latest_epoch() const { return judges_.back().latest_epoch(); }
   [[nodiscard]] const check::LogCopies& copies() const { return judges_.back().copies(); }
 

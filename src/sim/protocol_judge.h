@@ -48,6 +48,7 @@ class ProtocolJudge {
   void handed_over(NodeId to, Epoch epoch);
 
   [[nodiscard]] const Witness& witness() const { return *witness_; }
+  [[nodiscard]] bool copied() const { return witness_->nature().order == witness::Order::log; }
   [[nodiscard]] check::QuorumRule rule() const { return rule_; }
   [[nodiscard]] Index last_committed() const { return committed_; }  // void or not
   // By which a node counts quorums, where that is told by its log.
@@ -67,7 +68,6 @@ class ProtocolJudge {
   void take(AcceptorJudge::Found found) {
     if (found) fail(found->property, std::move(found->what));
   }
-  [[nodiscard]] bool copied() const { return witness_->nature().order == witness::Order::log; }
   [[nodiscard]] check::Standing standing_in(std::span<const Write> writes) const;
   void count_votes(NodeId node);
   void judge_changes(NodeId node, const std::vector<Write>& writes);

@@ -32,9 +32,12 @@ void World::draw_victims(std::uint32_t count) {
 // Whether somebody could be elected, or a quorum of acceptors is there. Else nobody can know what was
 // committed.
 bool World::whole_quorum() const {
-  if (options_.copies_logs()) {
-    return std::ranges::any_of(
-        nodes_, [&](const auto& node) { return check::could_lead(stage_.checks.copies(), node->id()); });
+  const ProtocolJudge& last = stage_.checks.last_judge();
+  if (last.copied()) {
+    const bool electable = std::ranges::any_of(
+        nodes_, [&](const auto& node) { return check::could_lead(last.copies(), node->id()); });
+    // Where protocols change, nodes may also need a quorum of an earlier generation to reach the last.
+    if (!electable || options_.changes.empty()) return electable;
   }
   check::NodeSet there = 0;
   for (const auto& node : nodes_) {
