@@ -234,6 +234,13 @@ TEST(MultiPaxosAcceptor, TheRoundToldWithWhatIsDecidedStandsBesideAState) {
   EXPECT_EQ(TestNode(n2, {1, 2, 3}, {}, own.disk)->acceptor().highest_round(), Epoch(9));
 }
 
+// A node that joins in a later generation gets its state before its protocol is made.
+TEST(MultiPaxosAcceptor, ANodeThatBeginsWithAStateLeadsNoRoundOfThatState) {
+  const SnapshotMeta state{Index(9), Epoch(4), test::membership_of({2}), {}};
+  TestNode sole(n2, {2}, {}, {{}, state, {}});
+  EXPECT_EQ(sole->acceptor().promised(), ballot(5, n2));
+}
+
 TEST(MultiPaxosAcceptor, AnOldProposersLateValueIsNoContradictionToWhatALaterBallotDecided) {
   TestNode node(n5, {1, 2, 3, 4, 5});
   node.receive(n2, Heartbeat{ballot(7, n2), {}, 1, {}});

@@ -57,6 +57,8 @@ std::optional<std::string> Acceptor::recover(Recovered& recovered) {
   noted_ = prefix.decided;
   std::erase_if(again_, [&](const Again& each) { return each.last <= decided_; });  // nobody will ask
   heard_of(std::max(promised_.round, prefix.round));
+  // It begins with a state that its host got. That state's members may have led up to its round without it.
+  if (recovered.snapshot && highest_round_.none()) heard_of(recovered.snapshot->epoch);
   told_ = held_ = decided_;
   written_ = durable_ = last();
   return std::nullopt;
