@@ -110,6 +110,7 @@ class Checks {
   [[nodiscard]] Index fresh_from(NodeId node) const;
   // In force as of the last committed membership entry; unset until there is one.
   [[nodiscard]] const std::optional<Membership>& membership() const { return membership_; }
+  [[nodiscard]] Index membership_index() const { return membership_index_; }
   [[nodiscard]] const ProtocolJudge& judge_of(NodeId node) const { return judges_[generation_of(node)]; }
   [[nodiscard]] std::size_t epochs() const;  // of all generations
   // An operator is told that leadership was handed over to `to`, by a node that is in this epoch.

@@ -139,6 +139,9 @@ class Probe final : public replicated_log::Protocol {
     };
     auto broken = by(members != nullptr ? *members : members_);
     if (broken && members == nullptr && coming_) broken = by(*coming_);
+    // A new leader may learn of a decided change, and count by it, before it tells its host anything.
+    if (broken && members == nullptr && checks_->membership() && index >= checks_->membership_index())
+      broken = by(*checks_->membership());
     if (broken) checks_->fail("fresh reads", std::move(*broken));
   }
 
