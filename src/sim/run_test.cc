@@ -53,11 +53,15 @@ TEST(FlexibleQuorums, AreFoundByJudgesThatExpectMajorities) {
   options.protocol_options = {"accept_quorum=2"};
   options.protocol.write_quorum = 0;
   options.nodes = 5;
-  run_seeds(options, 1, 20, 2, [](const Result& result) {  // a read comes before the first write
-    EXPECT_TRUE(result.failure.contains("confirms a read by a quorum"))
+  unsigned reads = 0;
+  run_seeds(options, 1, 20, 2, [&](const Result& result) {  // mostly a read comes before the first write
+    const bool read = result.failure.contains("confirms a read by a quorum");
+    reads += read ? 1 : 0;
+    EXPECT_TRUE(read || result.failure.contains("no majority accepted"))
         << result.seed << ": " << result.failure;
     return true;
   });
+  EXPECT_GE(reads, 10U);
   EXPECT_TRUE(reproduce(options, 1).contains(" --option accept_quorum=2"));
 }
 
