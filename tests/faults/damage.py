@@ -10,6 +10,7 @@ from harm import BESIDE, LOSING, NoEffect, fault, must_end, up_again, victim
 from membership import replace
 from nodes import QUORATE, Trouble, wait_for
 
+REPAIRING = ('raft', 'multi_paxos', 'zab')  # the other protocols refuse to start on a damaged log
 SECTOR = 512
 HEADER = 48  # of a batch
 
@@ -107,7 +108,7 @@ def damaged_log(cluster, rng, stretch):
         batch = rng.choice(segment.batches[1:-1])
         segment.flip(rng, batch.whole(rng))
         node.start()
-        if batch.plain and cluster.protocol == 'raft':
+        if batch.plain and cluster.protocol in REPAIRING:
             must_repair(cluster, node, f'{segment.name}, offset {batch.at}', repaired)
         else:
             must_refuse(cluster, node, segment.name)
@@ -155,7 +156,7 @@ def damaged_tail(cluster, rng, stretch):
         way, outcome = damage_tail(segment, rng)
         cluster.note(f'ends of logs damaged: {way}, {outcome}')
         node.start()
-        if outcome == 'repair' and cluster.protocol == 'raft':
+        if outcome == 'repair' and cluster.protocol in REPAIRING:
             must_repair(cluster, node, segment.name, repaired)
         elif outcome == 'cut':
             up_again(node)
@@ -196,7 +197,7 @@ def has_its_state_again(cluster, node, what, repairs, repaired):
             wait_for(f'{node.name} to have again what it lost with the {what} of its state',
                      lambda: node.times_said('has recovered the entries') > repaired)
         return
-    excused = (refuses_since_there_were_two(cluster, node) if cluster.protocol == 'raft' else
+    excused = (refuses_since_there_were_two(cluster, node) if cluster.protocol in REPAIRING else
                'can not go on without its entries' in node.last_words())
     if what is None or not excused:
         raise Trouble(f'{node.name} ended; the {what} of its state was damaged: {node.last_words()}')
