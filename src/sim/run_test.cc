@@ -61,7 +61,7 @@ TEST(FlexibleQuorums, AreFoundByJudgesThatExpectMajorities) {
         << result.seed << ": " << result.failure;
     return true;
   });
-  EXPECT_GE(reads, 10U);
+  EXPECT_GE(reads, 19U);
   EXPECT_TRUE(reproduce(options, 1).contains(" --option accept_quorum=2"));
 }
 
