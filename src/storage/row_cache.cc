@@ -30,7 +30,9 @@ struct CachedRow {
   std::uint16_t value_size;
   std::uint16_t room;  // for the value, which may grow a little in place
   Table table;
-  bool used;  // since the hand last passed it
+  bool used : 1 = false;        // since the hand last passed it
+  bool held : 1 = false;        // the engine below has an older value
+  std::uint8_t put_in : 6 = 0;  // the period of its last put; 0: none
 
   char* text() { return reinterpret_cast<char*>(this) + sizeof(CachedRow); }
   std::string_view key() { return {text(), key_size}; }
@@ -41,6 +43,10 @@ struct CachedRow {
     value_size = static_cast<std::uint16_t>(with.size());
     with.copy(text() + key_size, with.size());  // std::ranges::copy of g++ 12 moves single bytes
     return true;
+  }
+  void release(Engine& below) {
+    if (held) below.put(table, key(), Bytes::copy(value()));
+    held = false;
   }
 };
 
@@ -57,15 +63,15 @@ class RowShard {
     return row != nullptr && row->is(name.table, name.key) ? row : nullptr;
   }
 
-  void store(const RowName& name, std::string_view value, std::uint64_t capacity) {
-    drop(name.hash);
+  void store(const RowName& name, std::string_view value, std::uint64_t capacity, Engine& below) {
+    drop(name.hash, below);
     const std::size_t size = name.key.size() + value.size() + CachedRow::slack;
     if (size > UINT16_MAX || size + overhead > capacity) return;
-    while (bytes_ + size + overhead > capacity) evict();
+    while (bytes_ + size + overhead > capacity) evict(below);
     Owned row(new (::operator new(sizeof(CachedRow) + size)) CachedRow{
         static_cast<std::uint32_t>(ring_.size()), static_cast<std::uint16_t>(name.key.size()),
         static_cast<std::uint16_t>(value.size()), static_cast<std::uint16_t>(value.size() + CachedRow::slack),
-        name.table, false});
+        name.table});
     name.key.copy(row->text(), name.key.size());
     row->overwrite(value);
     ring_.push_back(row.get());
@@ -73,10 +79,11 @@ class RowShard {
     bytes_ += size + overhead;
   }
 
-  void drop(std::uint64_t hash) {
+  void drop(std::uint64_t hash, Engine& below) {
     const auto found = rows_.find(hash);
     if (found == rows_.end()) return;
-    const CachedRow& row = *found->second;
+    CachedRow& row = *found->second;
+    row.release(below);
     bytes_ -= overhead + row.key_size + row.room;
     ring_.back()->place = row.place;
     ring_[row.place] = ring_.back();
@@ -91,11 +98,12 @@ class RowShard {
   using Owned = std::unique_ptr<CachedRow, Free>;
   static constexpr std::size_t overhead = 80;  // header, index, ring, and the allocator's rounding
 
-  void evict() {
+  void evict(Engine& below) {
     for (;;) {
       hand_ = (hand_ + 1) % ring_.size();
       CachedRow& row = *ring_[hand_];
-      if (!std::exchange(row.used, false)) return drop(RowName(row.table, row.key()).hash);
+      if (!row.used) return drop(RowName(row.table, row.key()).hash, below);
+      row.used = false;
     }
   }
 
@@ -123,25 +131,27 @@ class CachedEngine final : public Engine {
       last_missing_ = name.hash;
       return false;
     }
-    shard(name).store(name, value, shard_bytes_);
+    shard(name).store(name, value, shard_bytes_, *engine_);
     return true;
   }
 
   void put(Table table, std::string_view key, Bytes value) override {
-    if (read_[std::to_underlying(table)]) update(table, key, value.view());
+    CachedRow* row = read_[std::to_underlying(table)] ? update(table, key, value.view()) : nullptr;
+    if (row != nullptr && hold(*row)) return;
     engine_->put(table, key, std::move(value));
   }
 
   void erase(Table table, std::string_view key) override {
     const RowName name(table, key);
     last_read_ = nullptr;
-    shard(name).drop(name.hash);
+    shard(name).drop(name.hash, *engine_);
     engine_->erase(table, key);
   }
 
   // Short loops whose steps do not depend on each other: the processor overlaps their waits.
   void prefetch(Table table, std::span<const std::string_view> keys) const override {
-    engine_->prefetch(table, keys);
+    std::vector<std::string_view> passed_on;  // their puts will reach the engine
+    passed_on.reserve(keys.size());
     constexpr std::size_t group = 64;
     std::array<std::uint64_t, group> hashes{};
     std::array<CachedRow*, group> rows{};
@@ -152,17 +162,28 @@ class CachedEngine final : public Engine {
         rows[i] = shards_[hashes[i] % shard_count].with_hash(hashes[i]);
         __builtin_prefetch(rows[i]);
       }
-      for (CachedRow* row : std::span(rows).first(count)) {
-        if (row != nullptr) prefetch_text(row->value());
+      for (std::size_t i = 0; i < count; ++i) {
+        if (rows[i] != nullptr) prefetch_text(rows[i]->value());
+        if (rows[i] == nullptr || !may_hold(*rows[i])) passed_on.push_back(keys[i]);
       }
       keys = keys.subspan(count);
     }
+    engine_->prefetch(table, passed_on);
   }
 
-  [[nodiscard]] std::unique_ptr<Cursor> cursor(Table table) const override { return engine_->cursor(table); }
+  [[nodiscard]] std::unique_ptr<Cursor> cursor(Table table) const override {
+    release_all();  // of all tables: a later release would be a put, and end this cursor
+    return engine_->cursor(table);
+  }
   [[nodiscard]] std::optional<IoError> failure() const override { return engine_->failure(); }
-  [[nodiscard]] FlushJob begin_flush() override { return engine_->begin_flush(); }
-  [[nodiscard]] std::shared_ptr<const Reader> snapshot() const override { return engine_->snapshot(); }
+  [[nodiscard]] FlushJob begin_flush() override {
+    end_period();
+    return engine_->begin_flush();
+  }
+  [[nodiscard]] std::shared_ptr<const Reader> snapshot() const override {
+    end_period();
+    return engine_->snapshot();
+  }
   [[nodiscard]] std::uint64_t bytes_on_disk() const override { return engine_->bytes_on_disk(); }
   [[nodiscard]] std::uint64_t bytes_in_use() const override { return engine_->bytes_in_use(); }
   [[nodiscard]] std::uint64_t bytes_unflushed() const override { return engine_->bytes_unflushed(); }
@@ -171,16 +192,50 @@ class CachedEngine final : public Engine {
  private:
   // One index of a million rows would stall the thread each time it grows.
   static constexpr std::size_t shard_count = 64;
+  // To release so many rows takes about a millisecond.
+  static constexpr std::size_t most_held = 4096;
+  static constexpr std::uint8_t periods = 63;  // that a row tells apart; a mix-up only holds a first put
 
   RowShard& shard(const RowName& name) const { return shards_[name.hash % shard_count]; }
 
-  void update(Table table, std::string_view key, std::string_view value) {
-    if (last_read_ != nullptr && last_read_->is(table, key) && last_read_->overwrite(value)) return;
+  // Returns the row if it was here already, and has taken the value in place.
+  CachedRow* update(Table table, std::string_view key, std::string_view value) {
+    if (last_read_ != nullptr && last_read_->is(table, key) && last_read_->overwrite(value))
+      return last_read_;
     const RowName name(table, key);
     CachedRow* row = shard(name).find(name);
-    if (row != nullptr ? row->overwrite(value) : name.hash != last_missing_) return;
+    if (row != nullptr ? row->overwrite(value) : name.hash != last_missing_) return row;
     last_read_ = nullptr;
-    shard(name).store(name, value, shard_bytes_);
+    shard(name).store(name, value, shard_bytes_, *engine_);
+    return nullptr;
+  }
+
+  [[nodiscard]] bool may_hold(const CachedRow& row) const {
+    return row.held || (row.put_in == period_ && held_.size() < most_held);
+  }
+
+  // The first put of a period goes through. So the engine counts the row among its unflushed bytes, and a
+  // row that is seldom put shares its value with the caller's other rows.
+  bool hold(CachedRow& row) {
+    if (!may_hold(row)) {
+      row.put_in = period_ & periods;
+      return false;
+    }
+    if (!row.held) held_.push_back(RowName(row.table, row.key()).hash);
+    row.held = true;
+    return true;
+  }
+
+  void release_all() const {
+    for (const std::uint64_t hash : held_) {
+      if (CachedRow* row = shards_[hash % shard_count].with_hash(hash)) row->release(*engine_);
+    }
+    held_.clear();
+  }
+
+  void end_period() const {
+    release_all();
+    period_ = static_cast<std::uint8_t>(period_ % periods + 1);
   }
 
   std::unique_ptr<Engine> engine_;
@@ -189,6 +244,8 @@ class CachedEngine final : public Engine {
   mutable std::array<bool, table_count> read_{};  // the tables that may have rows here
   mutable CachedRow* last_read_ = nullptr;        // most puts replace it; reset where a row may be dropped
   mutable std::uint64_t last_missing_ = 0;        // a row that is created after a lookup counts as read
+  mutable std::vector<std::uint64_t> held_;       // hashes of held rows, and of some that were dropped since
+  mutable std::uint8_t period_ = 1;               // from one flush or snapshot to the next
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "storage/row_cache.h"
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,12 @@ class RowCache : public ::testing::Test {
     std::string value;
     return reader.get(from, key, value) ? value : "-";
   }
+  static std::map<std::string, std::string> rows(const Reader& reader, Table from) {
+    std::map<std::string, std::string> all;
+    const auto cursor = reader.cursor(from);
+    for (cursor->seek(""); cursor->valid(); cursor->next()) all.emplace(cursor->key(), cursor->value());
+    return all;
+  }
   void read_and_put(const std::string& key) {
     (void)read(*cached_, key);
     cached_->put(table, key, Bytes::copy(std::string(100, 'v')));
@@ -41,25 +48,73 @@ class RowCache : public ::testing::Test {
   std::unique_ptr<Engine> cached_;
 };
 
-TEST_F(RowCache, AlwaysAgreesWithItsEngine) {
+TEST_F(RowCache, AlwaysAgreesWithAPlainEngine) {
+  MemoryHome other;
+  const auto plain = other.open_live().value();
+  const auto put = [&](Table to, const std::string& key, const std::string& value) {
+    for (Engine* each : {cached_.get(), plain.get()}) each->put(to, key, Bytes::copy(value));
+  };
+  const auto erase = [&](Table from, const std::string& key) {
+    for (Engine* each : {cached_.get(), plain.get()}) each->erase(from, key);
+  };
   Rng rng(1);
   for (int step = 0; step < 50'000; ++step) {
     const std::string key = std::to_string(rng.below(500));
     const auto from = static_cast<Table>(rng.below(2));
     const std::size_t size = rng.below(100) == 0 ? 70'000 : 50 * rng.below(3) + rng.below(8);
+    char letter = static_cast<char>(step);
     switch (rng.below(6)) {
-      case 0: cached_->erase(from, key); break;
-      case 1: cached_->put(from, key, Bytes::copy(std::string(size, static_cast<char>(step)))); break;
+      case 0: erase(from, key); break;
+      case 1: put(from, key, std::string(size, letter)); break;
       case 2: cached_->prefetch(from, std::vector<std::string_view>(70, key)); break;
       case 3:
         (void)read(*cached_, key, from);
-        if (rng.below(4) == 0) cached_->erase(from, key);
-        for (const std::size_t each : {size, size + 20, size})
-          cached_->put(from, key, Bytes::copy(std::string(each, static_cast<char>(step))));
+        if (rng.below(4) == 0) erase(from, key);
+        for (const std::size_t each : {size, size + 20, size, size})
+          put(from, key, std::string(each, ++letter));
         break;
-      default: ASSERT_EQ(read(*cached_, key, from), read(*below_, key, from)) << step;
+      default: ASSERT_EQ(read(*cached_, key, from), read(*plain, key, from)) << step;
+    }
+    switch (rng.below(3000)) {
+      case 0: ASSERT_EQ(rows(*cached_, from), rows(*plain, from)) << step; break;
+      case 1: ASSERT_EQ(rows(*cached_->snapshot(), from), rows(*plain, from)) << step; break;
+      case 2:
+        ASSERT_TRUE(cached_->flush());
+        ASSERT_EQ(rows(*below_, from), rows(*plain, from)) << step;
+        break;
+      default: break;
     }
   }
+}
+
+TEST_F(RowCache, HoldsABusyRowBackUntilAFlushMakesItDurable) {
+  cached_->put(table, "busy", Bytes::copy("0"));
+  (void)read(*cached_, "busy");
+  for (const char* value : {"1", "2", "3"}) cached_->put(table, "busy", Bytes::copy(value));
+  EXPECT_EQ(read(*below_, "busy"), "1");
+  auto job = cached_->begin_flush();
+  for (const char* value : {"4", "5"}) cached_->put(table, "busy", Bytes::copy(value));
+  ASSERT_TRUE(job());
+  cached_.reset();
+  home_.crash();
+  EXPECT_EQ(read(*home_.open_live().value(), "busy"), "3");
+}
+
+TEST_F(RowCache, HoldsOnlySoManyRowsBack) {
+  constexpr int count = 10'000;
+  MemoryHome other;
+  auto opened = other.open_live().value();
+  const Engine& below = *opened;
+  const auto large = with_row_cache(std::move(opened), 1000 * capacity);
+  int held = 0;
+  for (int i = 0; i < count; ++i) {
+    const std::string key = std::to_string(i);
+    (void)read(*large, key);
+    for (const char* value : {"1", "2", "3"}) large->put(table, key, Bytes::copy(value));
+    held += read(below, key) == "3" ? 0 : 1;
+  }
+  EXPECT_GT(held, 0);
+  EXPECT_LT(held, count / 2);
 }
 
 TEST_F(RowCache, LeavesOutRowsThatAreOnlyWritten) {
