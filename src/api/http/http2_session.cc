@@ -17,10 +17,6 @@ struct OptionDeleter {
 constexpr std::uint8_t keep_alive_mark[8] = {'a', 'l', 'i', 'v', 'e', '?', 0, 0};  // of our own pings
 constexpr int forgiven_pings = 2;                                                  // as gRPC's servers do
 
-Http2Stream* stream_of(nghttp2_session* session, std::int32_t id) {
-  return static_cast<Http2Stream*>(nghttp2_session_get_stream_user_data(session, id));
-}
-
 std::unique_ptr<nghttp2_option, OptionDeleter> make_options(const Limits& limits) {
   nghttp2_option* raw = nullptr;
   nghttp2_option_new(&raw);
@@ -42,6 +38,14 @@ std::unique_ptr<nghttp2_option, OptionDeleter> make_options(const Limits& limits
 struct Http2Session::Callbacks {
   static Http2Session& self(void* user) { return *static_cast<Http2Session*>(user); }
 
+  // A request makes about ten calls in a row: only the first one searches.
+  static Http2Stream* stream_of(void* user, std::int32_t id) {
+    Http2Session& me = self(user);
+    if (me.latest_ == nullptr || me.latest_->id_ != id)
+      me.latest_ = static_cast<Http2Stream*>(nghttp2_session_get_stream_user_data(me.session_, id));
+    return me.latest_;
+  }
+
   static int begin_headers(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
     Http2Session& me = self(user);
     me.head_open_ = true;
@@ -56,15 +60,16 @@ struct Http2Session::Callbacks {
     stream->open(me, id);
     stream->slot_ = me.streams_.size();
     nghttp2_session_set_stream_user_data(session, id, stream.get());
+    me.latest_ = stream.get();
     me.streams_.push_back(std::move(stream));
     return 0;
   }
 
-  static int header(nghttp2_session* session, const nghttp2_frame* frame, const std::uint8_t* name,
+  static int header(nghttp2_session* /*session*/, const nghttp2_frame* frame, const std::uint8_t* name,
                     std::size_t name_size, const std::uint8_t* value, std::size_t value_size, std::uint8_t,
                     void* user) {
     if (frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;  // a request's trailers carry nothing we use
-    Http2Stream* stream = stream_of(session, frame->hd.stream_id);
+    Http2Stream* stream = stream_of(user, frame->hd.stream_id);
     if (stream == nullptr || stream->refused_) return 0;
     if (stream->head_.size() + name_size + value_size > self(user).hub_.limits.max_header_bytes) {
       stream->refused_ = true;
@@ -93,7 +98,7 @@ struct Http2Session::Callbacks {
       default: return 0;
     }
     if (frame->hd.type == NGHTTP2_HEADERS) me.head_open_ = false;
-    Http2Stream* stream = stream_of(session, frame->hd.stream_id);
+    Http2Stream* stream = stream_of(user, frame->hd.stream_id);
     if (stream == nullptr) return 0;
     // Dispatched on the head, not on the end of the request: bidirectional streams never end first.
     if (frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST) me.dispatch(*stream);
@@ -102,8 +107,8 @@ struct Http2Session::Callbacks {
   }
 
   static int data_chunk(nghttp2_session* session, std::uint8_t, std::int32_t id, const std::uint8_t* data,
-                        std::size_t size, void*) {
-    if (Http2Stream* stream = stream_of(session, id);
+                        std::size_t size, void* user) {
+    if (Http2Stream* stream = stream_of(user, id);
         stream != nullptr && stream->receiver_ && !stream->finished_) {
       const ReceiverPtr receiver = stream->receiver_;
       receiver->body({reinterpret_cast<const char*>(data), size});
@@ -111,8 +116,8 @@ struct Http2Session::Callbacks {
     return nghttp2_session_consume(session, id, size);  // what a receiver keeps, it bounds itself
   }
 
-  static int stream_closed(nghttp2_session* session, std::int32_t id, std::uint32_t, void* user) {
-    if (Http2Stream* stream = stream_of(session, id)) self(user).close_stream(*stream);
+  static int stream_closed(nghttp2_session* /*session*/, std::int32_t id, std::uint32_t, void* user) {
+    if (Http2Stream* stream = stream_of(user, id)) self(user).close_stream(*stream);
     return 0;
   }
 
@@ -122,7 +127,7 @@ struct Http2Session::Callbacks {
                       (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
     if (!ends) return 0;
     // Answered before the request ended: tell the client to stop sending (RFC 9113 §8.1).
-    Http2Stream* stream = stream_of(session, frame->hd.stream_id);
+    Http2Stream* stream = stream_of(user, frame->hd.stream_id);
     if (stream != nullptr && !stream->request_ended_) {
       nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id, NGHTTP2_NO_ERROR);
     }
@@ -211,6 +216,7 @@ void Http2Session::end_request(Http2Stream& stream) {
 
 void Http2Session::close_stream(Http2Stream& stream) {
   nghttp2_session_set_stream_user_data(session_, stream.id_, nullptr);
+  latest_ = nullptr;
   if (stream.telling_) std::ranges::replace(to_tell_, &stream, nullptr);
   queued_output_ -= stream.queued_;
   stream.unqueued(stream.queued_);

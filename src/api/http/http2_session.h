@@ -42,6 +42,7 @@ class Http2Session final : public Session {
   Connection& connection_;
   nghttp2_session* session_ = nullptr;
   std::vector<std::unique_ptr<Http2Stream>> streams_;
+  Http2Stream* latest_ = nullptr;      // that nghttp2 called about
   std::vector<Http2Stream*> to_tell_;  // writable again; told once the output of the turn is framed
   std::size_t queued_output_ = 0;      // of all streams
   Clock::time_point next_deadline_ = Clock::time_point::max();
