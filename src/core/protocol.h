@@ -33,6 +33,9 @@ class Driver {
   [[nodiscard]] virtual std::string describe() const = 0;
   // A message in words (JSON), for traces; an undecodable one is told as such.
   [[nodiscard]] virtual std::string explain(const Bytes& message) const = 0;
+  // What a node must be told with a state of this one, if it begins the protocol with that state: see
+  // replicated_log::Settings::known_epoch. A driver that wraps another passes it on.
+  [[nodiscard]] virtual Epoch known_epoch() const { return {}; }
 
   [[nodiscard]] std::vector<Effect<Bytes, E>> take() { return std::exchange(effects_, {}); }
   void take_into(std::vector<Effect<Bytes, E>>& into) { move_effects(effects_, into); }
@@ -77,6 +80,10 @@ class Erased final : public Driver<typename P::Request, typename P::Event> {
   std::string explain(const Bytes& message) const override {
     auto decoded = codec::decode<Message>(message);
     return decoded ? codec::to_json(*decoded) : "\"malformed\"";
+  }
+  [[nodiscard]] Epoch known_epoch() const override {
+    if constexpr (requires { protocol_.known_epoch(); }) return protocol_.known_epoch();
+    return {};
   }
 
   P& protocol() { return protocol_; }

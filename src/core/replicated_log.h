@@ -170,6 +170,9 @@ struct Settings {
   // The node that should lead first. It is set only when the log is new, and then at all nodes. A new log
   // had no earlier leader, so the protocol need not wait for a lease to expire.
   NodeId first_leader = {};
+  // For a node that got its state from another, in the midst of the log: the sender's known_epoch(). The
+  // state names only the epoch in which its last entry was made, and a later one may have decided it.
+  Epoch known_epoch = {};
 };
 
 using Protocol = Driver<Request, Event>;

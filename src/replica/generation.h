@@ -74,6 +74,14 @@ struct GenerationRecord {
 };
 inline constexpr const char* generation_key = "host/generation";
 
+// What a received state notes of its sender. It is durable with that state, since a crash may come before the
+// generation's protocol has written anything.
+struct Receipt {
+  std::uint64_t generation = 0;
+  Epoch known_epoch;  // replicated_log::Settings::known_epoch
+};
+
+BOOST_DESCRIBE_STRUCT(Receipt, (), (generation, known_epoch))
 BOOST_DESCRIBE_STRUCT(Past, (), (protocol, end))
 BOOST_DESCRIBE_STRUCT(Generation, (), (number, protocol, past))
 BOOST_DESCRIBE_STRUCT(Succession, (), (ends, from, to, members, known, departed))

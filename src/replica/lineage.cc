@@ -95,6 +95,7 @@ std::unique_ptr<Lineage::Protocol> Lineage::resume(Recovered recovered, Generati
 std::unique_ptr<Lineage::Protocol> Lineage::make(const Descriptor& runs, replicated_log::Settings settings,
                                                  Recovered recovered) {
   byzantine_ = runs.make_byzantine != nullptr;
+  if (receipt_.generation == now_.number) settings.known_epoch = receipt_.known_epoch;
   if (!byzantine_) return runs.make(settings, std::move(recovered));
   if (now_.number == 0)
     drop_contexts((recovered.snapshot ? recovered.snapshot->membership : settings.initial).members);

@@ -53,6 +53,9 @@ class Lineage {
   // `rest`, the last of them, are in it. Null where the protocol is not there.
   [[nodiscard]] std::unique_ptr<Protocol> begin(Generation next, const SnapshotMeta& state, bool durable,
                                                 std::vector<Entry> rest, NodeId first_leader);
+  void note_receipt(const Receipt& receipt) {
+    receipt_ = receipt;
+  }  // of the state, before a protocol is made
   [[nodiscard]] Index begins() const { return begins_.index; }
   // The members before entry 1. A node that joined has them from its first protocol only.
   void note_first_members(const Membership& first) { first_ = first; }
@@ -105,6 +108,7 @@ class Lineage {
   Index last_;
   Index cut_;
   Membership first_;
+  Receipt receipt_;
   SnapshotMeta found_;        // the state at the start
   std::set<Index> changes_;   // committed membership entries behind the cut
   std::uint64_t offset_ = 0;  // the last ticket of earlier generations

@@ -96,6 +96,7 @@ struct SnapshotChunk {
   bool last = false;
   std::uint32_t format = 0;      // of the model's state; 0: not told
   std::uint64_t generation = 0;  // of the state
+  Epoch known_epoch = {};        // to the protocol of that generation, when the state was pinned
 };
 struct SnapshotAck {
   std::uint64_t transfer = 0;
@@ -160,7 +161,8 @@ BOOST_DESCRIBE_STRUCT(ForwardReconfigure, (), (id, members, incarnation, base, u
 BOOST_DESCRIBE_STRUCT(ForwardTransfer, (), (id, to, incarnation))
 BOOST_DESCRIBE_STRUCT(ForwardAnswer, (), (id, accepted, refusal, leader, incarnation, ended))
 BOOST_DESCRIBE_STRUCT(SnapshotRow, (), (table, key, value))
-BOOST_DESCRIBE_STRUCT(SnapshotChunk, (), (transfer, epoch, meta, number, rows, last, format, generation))
+BOOST_DESCRIBE_STRUCT(SnapshotChunk, (),
+                      (transfer, epoch, meta, number, rows, last, format, generation, known_epoch))
 BOOST_DESCRIBE_STRUCT(SnapshotAck, (), (transfer, next, done, refused))
 BOOST_DESCRIBE_STRUCT(DigestAsk, (), (index))
 BOOST_DESCRIBE_STRUCT(DigestTold, (), (index, digest, format))

@@ -56,6 +56,7 @@ Replica::Replica(Config config, Host& host, Recovered recovered, storage::Engine
   const Config& set = common_.config;
   Lineage& lineage = common_.lineage;
   lineage = Lineage(set.protocols, set.settings, set.signing);
+  lineage.note_receipt(State::read_receipt(common_.state.engine()));
   auto recorded = recorded_generation(recovered.records, set.protocols, set.protocol);
   if (!recorded) {
     fault_ = std::move(recorded.error());

@@ -31,6 +31,7 @@ class ScriptedProtocol final : public rl::Protocol {
   std::optional<std::string> check_invariants() const override { return std::nullopt; }
   std::string describe() const override { return "scripted"; }
   std::string explain(const Bytes&) const override { return "{}"; }
+  [[nodiscard]] Epoch known_epoch() const override { return known; }
 
   void emit(rl::Event event, Ticket after = {}) {
     this->effects_.push_back(Emit<rl::Event>{std::move(event), after});
@@ -52,6 +53,7 @@ class ScriptedProtocol final : public rl::Protocol {
   }
 
   std::vector<In> inputs;
+  Epoch known;
   std::optional<rl::Refusal> refuse_with;
 };
 

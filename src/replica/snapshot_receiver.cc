@@ -1,5 +1,6 @@
 #include "replica/snapshot_receiver.h"
 
+#include "core/codec.h"
 #include "replica/state.h"
 
 namespace quorate::replica {
@@ -98,8 +99,9 @@ storage::IoResult<void> SnapshotReceiver::begin(NodeId from, const SnapshotChunk
 }
 
 storage::IoResult<void> SnapshotReceiver::finish(const SnapshotChunk& chunk) {
+  const Receipt receipt{chunk.generation, chunk.known_epoch};
   storage::Batch marker;
-  marker.put(storage::Table::system, std::string(complete_key), "");
+  marker.put(storage::Table::system, std::string(complete_key), codec::encode(receipt).str());
   if (auto rows = staging_->flush(); !rows) return rows;
   staging_->write(marker);
   if (auto whole = staging_->flush(); !whole) return whole;

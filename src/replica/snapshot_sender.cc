@@ -8,7 +8,7 @@ namespace quorate::replica {
 
 SnapshotSender::SnapshotSender(std::uint64_t transfer, Epoch epoch, SnapshotMeta meta,
                                std::shared_ptr<const storage::Reader> view, Pace pace, Instant now,
-                               const models::Model* model, std::uint64_t generation)
+                               const models::Model* model, std::uint64_t generation, Epoch known_epoch)
     : transfer_(transfer),
       epoch_(epoch),
       meta_(std::move(meta)),
@@ -16,6 +16,7 @@ SnapshotSender::SnapshotSender(std::uint64_t transfer, Epoch epoch, SnapshotMeta
       pace_(pace),
       model_(model),
       generation_(generation),
+      known_epoch_(known_epoch),
       progressed_at_(now),
       patience_(pace.repeat_after),
       silent_since_(now) {
@@ -27,9 +28,8 @@ void SnapshotSender::begin_inspection() {
 }
 
 SnapshotChunk SnapshotSender::next_chunk() {
-  SnapshotChunk chunk{
-      transfer_,  epoch_, meta_, next_number_++, {}, false, model_ == nullptr ? 0 : model_->digest_format(),
-      generation_};
+  const std::uint32_t format = model_ == nullptr ? 0 : model_->digest_format();
+  SnapshotChunk chunk{transfer_, epoch_, meta_, next_number_++, {}, false, format, generation_, known_epoch_};
   std::size_t bytes = 0;
   while (bytes < pace_.chunk_bytes && table_ < storage::table_count) {
     if (!cursor_) {

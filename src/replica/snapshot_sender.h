@@ -34,7 +34,7 @@ class SnapshotSender {
   };
   SnapshotSender(std::uint64_t transfer, Epoch epoch, SnapshotMeta meta,
                  std::shared_ptr<const storage::Reader> view, Pace pace, Instant now,
-                 const models::Model* model = nullptr, std::uint64_t generation = 0);
+                 const models::Model* model = nullptr, std::uint64_t generation = 0, Epoch known_epoch = {});
 
   // The chunks to send now. The first goes alone: many who are asked for a state find that it is not wanted.
   std::vector<SnapshotChunk> fill_window(Instant now);
@@ -75,6 +75,7 @@ class SnapshotSender {
   std::optional<StateInspection> inspection_;
   std::optional<std::string> flaw_;
   std::uint64_t generation_;
+  Epoch known_epoch_;
   Instant progressed_at_;
   std::size_t table_ = 0;
   std::unique_ptr<storage::Cursor> cursor_;

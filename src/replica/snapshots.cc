@@ -1,5 +1,6 @@
 #include "replica/snapshots.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/id_text.h"
@@ -18,7 +19,8 @@ void Snapshots::send(const Env& env, rl::SendSnapshot wanted) {
 
 Snapshots::Pinned Snapshots::pin() {
   State& state = common_.state;
-  return {state.meta(), state.generation().number, state.engine().snapshot()};
+  const Epoch known = common_.generation_is_over() ? Epoch() : runner_.protocol()->known_epoch();
+  return {state.meta(), state.generation().number, state.engine().snapshot(), known};
 }
 
 void Snapshots::send(const Env& env, const rl::SendSnapshot& wanted, const Pinned& state) {
@@ -29,8 +31,9 @@ void Snapshots::send(const Env& env, const rl::SendSnapshot& wanted, const Pinne
                                   .repeat_after = 3 * config.retry_interval,
                                   .repeat_at_least = config.snapshot_timeout / 2,
                                   .queueing = config.retry_interval / 2};
-  auto [it, fresh] = senders_.try_emplace(wanted.to, transfer, wanted.epoch, state.meta, state.rows, pace,
-                                          env.now, &common_.state.model(), state.generation);
+  auto [it, fresh] =
+      senders_.try_emplace(wanted.to, transfer, wanted.epoch, state.meta, state.rows, pace, env.now,
+                           &common_.state.model(), state.generation, state.known_epoch);
   for (auto& chunk : it->second.fill_window(env.now)) common_.send(wanted.to, chunk);
   common_.arm_tick(env);
 }
@@ -102,12 +105,14 @@ std::optional<std::string> Snapshots::tend(Env& env) {
 
 std::optional<rl::Restore> Snapshots::on_frame(Env& env, NodeId from, SnapshotChunk&& frame) {
   const std::uint64_t generation = common_.lineage.now().number;
+  // The state may be later than the request to send it.
+  const Epoch epoch = std::max(frame.epoch, frame.known_epoch);
   if (frame.meta.index <= common_.committed || frame.generation < generation) {  // nothing in it is new
     common_.send(from, SnapshotAck{.transfer = frame.transfer, .done = true});
     // After a restart the protocol may know less than the state, and ask for entries that the others have
     // cut.
     if (frame.generation == generation && frame.meta.index <= started_at_)
-      runner_.tell(env, rl::SnapshotReceived{from, frame.epoch, std::move(frame.meta)});
+      runner_.tell(env, rl::SnapshotReceived{from, epoch, std::move(frame.meta)});
     return std::nullopt;
   }
   auto taken = receiver_.chunk(from, frame, env.now);
@@ -121,7 +126,7 @@ std::optional<rl::Restore> Snapshots::on_frame(Env& env, NodeId from, SnapshotCh
   if (receiver_.active()) common_.arm_tick(env);
   if (!taken->completed) return std::nullopt;
   if (frame.generation > generation) return rl::Restore{std::move(frame.meta)};
-  runner_.tell(env, rl::SnapshotReceived{from, frame.epoch, std::move(frame.meta)});
+  runner_.tell(env, rl::SnapshotReceived{from, epoch, std::move(frame.meta)});
   return std::nullopt;
 }
 
@@ -145,6 +150,7 @@ bool Snapshots::restore(const SnapshotMeta& meta) {
   available_.reset();
   const auto restored = common_.state.restore();
   if (!restored) common_.halt("restoring a snapshot: " + restored.error());
+  if (restored) common_.lineage.note_receipt(State::read_receipt(common_.state.engine()));
   return restored.has_value();
 }
 

@@ -27,6 +27,7 @@ class Snapshots {
     SnapshotMeta meta;
     std::uint64_t generation = 0;
     std::shared_ptr<const storage::Reader> rows;
+    Epoch known_epoch = {};
   };
   [[nodiscard]] Pinned pin();  // the state must be settled
   [[nodiscard]] SnapshotReceiver& receiver() { return receiver_; }

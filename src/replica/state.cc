@@ -64,6 +64,12 @@ Generation State::read_generation(const storage::Reader& engine) {
   return codec::decode<Generation>(Bytes::adopt(std::move(value))).value_or(Generation{});
 }
 
+Receipt State::read_receipt(const storage::Reader& engine) {
+  std::string value;
+  if (!engine.get(storage::Table::system, complete_key, value)) return {};
+  return codec::decode<Receipt>(Bytes::adopt(std::move(value))).value_or(Receipt{});
+}
+
 void State::write_applied(storage::Transaction& txn, const AppliedPoint& applied) {
   txn.put(storage::Table::system, applied_key, codec::encode(applied));
 }

@@ -110,6 +110,7 @@ class State {
 
   static AppliedPoint read_applied(const storage::Reader& engine);
   static Generation read_generation(const storage::Reader& engine);
+  [[nodiscard]] static Receipt read_receipt(const storage::Reader& engine);
   static void write_applied(storage::Transaction& txn, const AppliedPoint& applied);
 
  private:
@@ -164,7 +165,7 @@ class State {
 
 // In the table that is the replica's own.
 inline constexpr std::string_view applied_key = "applied";
-// Marks a staged state as whole. Never streamed, written last.
+// Marks a staged state as whole, and holds its Receipt. Never streamed, written last.
 inline constexpr std::string_view complete_key = "complete";
 
 }  // namespace quorate::replica

@@ -60,6 +60,7 @@ class SuccessionRace : public ::testing::Test {
     scripted.begin_with = [](const SnapshotMeta&) { return std::vector<Write>(); };
     scripted.make = [this](const rl::Settings& settings, const Recovered&) {
       auto made = std::make_unique<ScriptedProtocol>();
+      made->known = settings.known_epoch;
       scripts_.at(settings.self.value - 1) = made.get();
       return made;
     };
@@ -156,6 +157,30 @@ TEST_F(SuccessionRace, AReadFromAnIndexKeepsWaitingForIt) {
   EXPECT_EQ(answers_, 0);
   commit(0, {noop(3)});
   EXPECT_EQ(answers_, 1);
+}
+
+TEST_F(SuccessionRace, ALateMemberBeginsWithTheEpochThatTheSenderOfItsStateKnew) {
+  commit(0, {end(1, {0, "old", "new", voters(2).members, voters(2)})});
+  scripts_[0]->known = Epoch(40);
+  emit(0, rl::MembershipChanged{voters(2), Index(), true});
+  commit(0, {noop(2)});
+  at(0).receive(cluster_[0].env, NodeId(2), codec::encode(Frame(AskRest{0, Index()})));
+  cluster_.pass(1s, false);
+  ASSERT_EQ(at(1).applied(), Index(2));
+  EXPECT_EQ(scripts_[1]->known, Epoch(40));
+  for (const bool wrote : {false, true}) {
+    if (wrote) write(1, AppendEntries{{noop(3)}});
+    cluster_[1].crash();
+    cluster_.restart(1);
+    EXPECT_EQ(scripts_[1]->known, Epoch(40)) << wrote;
+  }
+  emit(1, rl::Committed{{noop(3)}});
+  Entry back = end(4);
+  back.payload = codec::encode(
+      CommandBatch{{command(9, 2, codec::encode(Succession{1, "new", "old"}).view())}, NodeId(1)});
+  commit(1, {back});
+  ASSERT_EQ(at(1).generation().number, 2U);
+  EXPECT_EQ(scripts_[1]->known, Epoch()) << "each generation counts its own epochs";
 }
 
 TEST_F(SuccessionRace, ARepairedLogGetsNoEpochOfAnEarlierGeneration) {

@@ -37,6 +37,7 @@ class NewerVersion final : public replicated_log::Protocol {
   }
   [[nodiscard]] std::string describe() const override { return inner_->describe() + " (newer)"; }
   [[nodiscard]] std::string explain(const Bytes& message) const override { return inner_->explain(message); }
+  [[nodiscard]] Epoch known_epoch() const override { return inner_->known_epoch(); }
 
  private:
   void extend_effects();

@@ -35,6 +35,7 @@ class Spoiled : public Protocol {
   }
   [[nodiscard]] std::string describe() const override { return inner_->describe(); }
   [[nodiscard]] std::string explain(const Bytes& message) const override { return inner_->explain(message); }
+  [[nodiscard]] Epoch known_epoch() const override { return inner_->known_epoch(); }
 
  protected:
   virtual bool spoil_input(In&) { return true; }  // false: the input is dropped

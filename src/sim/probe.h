@@ -60,6 +60,7 @@ class Probe final : public replicated_log::Protocol {
   }
   [[nodiscard]] std::string describe() const override { return inner_->describe(); }
   [[nodiscard]] std::string explain(const Bytes& message) const override { return inner_->explain(message); }
+  [[nodiscard]] Epoch known_epoch() const override { return inner_->known_epoch(); }
 
  private:
   void look() {

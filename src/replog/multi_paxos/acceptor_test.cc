@@ -241,6 +241,15 @@ TEST(MultiPaxosAcceptor, ANodeThatBeginsWithAStateLeadsNoRoundOfThatState) {
   EXPECT_EQ(sole->acceptor().promised(), ballot(5, n2));
 }
 
+// Entry 9 was made in round 4. Round 7 may have decided it, and left votes behind it.
+TEST(MultiPaxosAcceptor, ANodeThatBeginsWithAStateLeadsNoRoundThatItsSenderKnew) {
+  const SnapshotMeta state{Index(9), Epoch(4), test::membership_of({2}), {}};
+  const rl::Settings settings{.self = n2, .initial = state.membership, .known_epoch = Epoch(7)};
+  test::LoneNode<MultiPaxos> sole({{}, state, {}}, settings, Options{});
+  EXPECT_EQ(sole->acceptor().promised(), ballot(8, n2));
+  EXPECT_EQ(make_multi_paxos(settings, {{}, state, {}})->known_epoch(), Epoch(7)) << "for the next newcomer";
+}
+
 TEST(MultiPaxosAcceptor, AnOldProposersLateValueIsNoContradictionToWhatALaterBallotDecided) {
   TestNode node(n5, {1, 2, 3, 4, 5});
   node.receive(n2, Heartbeat{ballot(7, n2), {}, 1, {}});

@@ -55,6 +55,7 @@ MultiPaxos::MultiPaxos(const replicated_log::Settings& settings, Options options
     fault_ = std::move(*wrong);
     return;
   }
+  acceptor_.heard_of(settings.known_epoch);
   if (acceptor_.highest_round() >= max_round)
     fault_ = "the recovered round " + to_string(acceptor_.highest_round()) + " is none that proposers reach";
   if (recovered.snapshot) {

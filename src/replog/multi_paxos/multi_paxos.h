@@ -62,6 +62,7 @@ class MultiPaxos {
   void step(Env& env, In&& input, Out& out);
   [[nodiscard]] std::optional<std::string> check_invariants() const;
   [[nodiscard]] std::string describe() const;
+  [[nodiscard]] Epoch known_epoch() const { return acceptor_.highest_round(); }
 
   // For tests and checks between nodes.
   [[nodiscard]] Phase phase() const { return phase_; }
