@@ -186,7 +186,9 @@ class CachedEngine final : public Engine {
   }
   [[nodiscard]] std::uint64_t bytes_on_disk() const override { return engine_->bytes_on_disk(); }
   [[nodiscard]] std::uint64_t bytes_in_use() const override { return engine_->bytes_in_use(); }
-  [[nodiscard]] std::uint64_t bytes_unflushed() const override { return engine_->bytes_unflushed(); }
+  [[nodiscard]] std::uint64_t bytes_unflushed() const override {
+    return engine_->bytes_unflushed() + held_bytes_;
+  }
   [[nodiscard]] Compaction compaction() override { return engine_->compaction(); }
 
  private:
@@ -214,14 +216,15 @@ class CachedEngine final : public Engine {
     return row.held || (row.put_in == period_ && held_.size() < most_held);
   }
 
-  // The first put of a period goes through. So the engine counts the row among its unflushed bytes, and a
-  // row that is seldom put shares its value with the caller's other rows.
+  // The first put of a period goes through: a row that is seldom put is then not copied again.
   bool hold(CachedRow& row) {
     if (!may_hold(row)) {
       row.put_in = period_ & periods;
       return false;
     }
-    if (!row.held) held_.push_back(RowName(row.table, row.key()).hash);
+    if (row.held) return true;
+    held_.push_back(RowName(row.table, row.key()).hash);
+    held_bytes_ += std::size_t{row.key_size} + row.room;
     row.held = true;
     return true;
   }
@@ -231,6 +234,7 @@ class CachedEngine final : public Engine {
       if (CachedRow* row = shards_[hash % shard_count].with_hash(hash)) row->release(*engine_);
     }
     held_.clear();
+    held_bytes_ = 0;
   }
 
   void end_period() const {
@@ -245,7 +249,8 @@ class CachedEngine final : public Engine {
   mutable CachedRow* last_read_ = nullptr;        // most puts replace it; reset where a row may be dropped
   mutable std::uint64_t last_missing_ = 0;        // a row that is created after a lookup counts as read
   mutable std::vector<std::uint64_t> held_;       // hashes of held rows, and of some that were dropped since
-  mutable std::uint8_t period_ = 1;               // from one flush or snapshot to the next
+  mutable std::uint64_t held_bytes_ = 0;
+  mutable std::uint8_t period_ = 1;  // from one flush or snapshot to the next
 };
 
 }  // namespace
