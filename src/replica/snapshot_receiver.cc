@@ -99,10 +99,13 @@ storage::IoResult<void> SnapshotReceiver::begin(NodeId from, const SnapshotChunk
 }
 
 storage::IoResult<void> SnapshotReceiver::finish(const SnapshotChunk& chunk) {
-  const Receipt receipt{chunk.generation, chunk.known_epoch};
+  if (auto rows = staging_->flush(); !rows) return rows;
+  // Where members may lie, only the rows are proven. A liar must not choose the epoch of the next generation.
+  const Generation of = State::read_generation(*staging_);
+  const bool begun = of.past.empty() || of.past.back().end < chunk.meta.index;
+  const Receipt receipt{of.number, begun ? chunk.known_epoch : Epoch()};
   storage::Batch marker;
   marker.put(storage::Table::system, std::string(complete_key), codec::encode(receipt).str());
-  if (auto rows = staging_->flush(); !rows) return rows;
   staging_->write(marker);
   if (auto whole = staging_->flush(); !whole) return whole;
   const AppliedPoint holds = State::read_applied(*staging_);

@@ -19,8 +19,12 @@ void Snapshots::send(const Env& env, rl::SendSnapshot wanted) {
 
 Snapshots::Pinned Snapshots::pin() {
   State& state = common_.state;
-  const Epoch known = common_.generation_is_over() ? Epoch() : runner_.protocol()->known_epoch();
-  return {state.meta(), state.generation().number, state.engine().snapshot(), known};
+  const std::uint64_t generation = state.generation().number;
+  // A received state may be passed on before its protocol runs here.
+  const Receipt receipt = State::read_receipt(state.engine());
+  Epoch known = receipt.generation == generation ? receipt.known_epoch : Epoch();
+  if (generation == common_.lineage.now().number) known = std::max(known, runner_.protocol()->known_epoch());
+  return {state.meta(), generation, state.engine().snapshot(), known};
 }
 
 void Snapshots::send(const Env& env, const rl::SendSnapshot& wanted, const Pinned& state) {

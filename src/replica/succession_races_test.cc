@@ -174,6 +174,15 @@ TEST_F(SuccessionRace, ALateMemberBeginsWithTheEpochThatTheSenderOfItsStateKnew)
     cluster_.restart(1);
     EXPECT_EQ(scripts_[1]->known, Epoch(40)) << wrote;
   }
+  Epoch passed_on;
+  cluster_.passes = [&](NodeId, NodeId, const Bytes& bytes) {
+    const auto frame = codec::decode<Frame>(bytes).value();
+    if (const auto* chunk = std::get_if<SnapshotChunk>(&frame)) passed_on = chunk->known_epoch;
+    return false;
+  };
+  scripts_[1]->known = {};
+  emit(1, rl::SendSnapshot{NodeId(1), Epoch()});
+  EXPECT_EQ(passed_on, Epoch(40)) << "whatever its own protocol knows";
   emit(1, rl::Committed{{noop(3)}});
   Entry back = end(4);
   back.payload = codec::encode(
@@ -181,6 +190,18 @@ TEST_F(SuccessionRace, ALateMemberBeginsWithTheEpochThatTheSenderOfItsStateKnew)
   commit(1, {back});
   ASSERT_EQ(at(1).generation().number, 2U);
   EXPECT_EQ(scripts_[1]->known, Epoch()) << "each generation counts its own epochs";
+}
+
+TEST_F(SuccessionRace, ASenderChoosesNoEpochForAGenerationThatHasNotBegun) {
+  commit(0, {end(1, {0, "old", "new", voters(2).members, voters(2)})});
+  scripts_[0]->known = Epoch(40);
+  cluster_.passes = [](NodeId, NodeId, const Bytes& bytes) {
+    return !std::holds_alternative<Rest>(codec::decode<Frame>(bytes).value());
+  };
+  emit(0, rl::SendSnapshot{NodeId(2), Epoch()});
+  cluster_.pass(1s, false);
+  ASSERT_EQ(at(1).generation().number, 1U);
+  EXPECT_EQ(scripts_[1]->known, Epoch());
 }
 
 TEST_F(SuccessionRace, ARepairedLogGetsNoEpochOfAnEarlierGeneration) {
