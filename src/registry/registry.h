@@ -30,3 +30,7 @@ const char* to_string(Family family);
 const char* to_string(FaultModel faults);
 
 }  // namespace quorate::registry
+
+namespace quorate {
+using registry::to_string;  // beside the enums, so that an unqualified call finds it
+}

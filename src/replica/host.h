@@ -54,13 +54,9 @@ struct Signing {
 
 struct Config {
   NodeId self;
-  std::uint64_t incarnation = 1;    // greater at every start of the process; from durable storage
-  Duration request_timeout = 5s;    // when an operation without an outcome is given up
-  Duration retry_interval = 100ms;  // between attempts to find a leader
-  // A change of the voters is refused where too few of the new ones answer to commit anything
-  // (held_changes.cc); they are given so long.
-  bool strict_reconfiguration = true;
-  Duration answer_timeout = 1s;
+  std::uint64_t incarnation = 1;       // greater at every start of the process; from durable storage
+  Duration request_timeout = 5s;       // when an operation without an outcome is given up
+  Duration retry_interval = 100ms;     // between attempts to find a leader
   Duration periodic_interval = 250ms;  // how often the leader's model is asked for a command
   Duration digest_interval = 1s;       // between two comparisons of the replicas' states
   std::size_t max_pending = 65'536;    // operations without an outcome
@@ -82,6 +78,10 @@ struct Config {
   Signing signing = {};
   // Applied entries kept for members that miss the end of a generation. One that missed more gets a state.
   std::size_t recent_bytes = 4U << 20U;
+  // A change of the voters is refused where too few of the new ones answer to commit anything
+  // (held_changes.cc); they are given so long.
+  bool strict_reconfiguration = true;
+  Duration answer_timeout = 1s;
 };
 
 }  // namespace quorate::replica

@@ -31,17 +31,17 @@ struct RestoreConfig {
   std::string keyspace;       // the name
   replicated_log::Begin begin_with = nullptr;  // the protocol's, for programs that have no Descriptor of it
   std::function<std::unique_ptr<models::Model>()> model;
+  storage::RocksConfig storage;
+  std::uint64_t segment_bytes = 16U << 20U;  // of the log's files
+  std::optional<Descriptor> runs;            // the keyspace's protocol, whole
+  // The state becomes part of the cluster's id (core/beginning.h). Open the node with Restored::cluster then.
+  bool id_by_state = false;
   // Makes a whole state of a backup that lacks rows; null: such a one is an error.
   std::function<void(storage::Engine&)> salvage = nullptr;
   // Makes the model's state of a backup of another kind, in the engine, which is empty.
   std::function<std::expected<Restored, std::string>(storage::Engine&)> fill = nullptr;
   // Changes the state before a node begins with it.
   std::function<void(storage::Engine&)> change = nullptr;
-  storage::RocksConfig storage;
-  std::uint64_t segment_bytes = 16U << 20U;  // of the log's files
-  std::optional<Descriptor> runs;            // the keyspace's protocol, whole
-  // The state becomes part of the cluster's id (core/beginning.h). Open the node with Restored::cluster then.
-  bool id_by_state = false;
 };
 
 // After an error, or a crash, the directory is not taken by a node until a restore has succeeded.

@@ -75,12 +75,19 @@ IoError Database::error(const char* operation, const rocksdb::Status& status) co
   return error;
 }
 
-void Database::stop(const rocksdb::Status& status) const {
+void stop(const std::string& path, const rocksdb::Status& status) {
   mark(path, status);
-  const std::string what = "state in " + path + ": " + status.ToString();
-  if (unreadable) unreadable(what);
-  std::fprintf(stderr, "quorate: %s. The node stops; nothing acknowledged is lost.\n", what.c_str());
+  std::fprintf(stderr, "quorate: state in %s: %s. The node stops; nothing acknowledged is lost.\n",
+               path.c_str(), status.ToString().c_str());
   std::abort();
+}
+
+void Database::stop(const rocksdb::Status& status) const {
+  if (unreadable) {
+    mark(path, status);
+    unreadable("state in " + path + ": " + status.ToString());
+  }
+  rocks::stop(path, status);
 }
 
 Database::~Database() {

@@ -24,6 +24,9 @@ namespace quorate::storage::rocks {
 inline rocksdb::Slice slice(std::string_view text) { return {text.data(), text.size()}; }
 inline std::string_view view(const rocksdb::Slice& text) { return {text.data(), text.size()}; }
 
+// State that can not be read or written leaves nothing safe to do; the log on disk is the way back.
+[[noreturn]] void stop(const std::string& path, const rocksdb::Status& status);
+
 // How everything is read. No range of rows is ever deleted as such. To look for that all the same is not only
 // in vain: RocksDB 7.8 then forgets the error of a file whose first block can not be read, or, going
 // backward, whose last, and the scan ends there as if there were no more rows (LevelIterator,
@@ -40,7 +43,7 @@ inline std::string_view view(const rocksdb::Slice& text) { return {text.data(), 
 struct Database {
   std::string path;
   std::shared_ptr<Room> room;
-  std::shared_ptr<Troubles> troubles;
+  std::shared_ptr<Troubles> troubles = std::make_shared<Troubles>(false);
   std::function<void(const std::string& what)> unreadable;  // RocksConfig has it
   std::unique_ptr<rocksdb::DB> db;
   std::array<rocksdb::ColumnFamilyHandle*, table_count> families{};
@@ -59,7 +62,7 @@ struct Database {
 
   // Why a call gave this status. Where rows may be lost, the next opening will know.
   [[nodiscard]] IoError error(const char* operation, const rocksdb::Status& status) const;
-  // A state that can not be read leaves nothing safe to do; the log on disk is the way back.
+  // As rocks::stop, unless `unreadable` takes over.
   [[noreturn]] void stop(const rocksdb::Status& status) const;
 
   // Writes the rows to sorted files, one per table, and takes these in with one atomic change of the

@@ -21,14 +21,14 @@ class BaseEngine;
 struct RocksConfig {
   std::uint64_t cache_bytes = 64U << 20U;         // blocks, indexes and filters; shared by live and staging
   std::uint64_t write_buffer_bytes = 32U << 20U;  // of all tables together; full buffers are flushed
-  int open_files = 512;                           // kept open at a time; at least 20
   // What compactions and received states leave free for the log and for flushes, at most a 32nd of the disk.
   // One that is asked for leaves a quarter of it.
   std::uint64_t spare_bytes = 64U << 20U;
   // In place of the above: how many bytes they may still take.
   std::function<std::uint64_t(const std::string& path, bool asked)> room_left;
   // In place of the end of the process, where something can not be read: it must not return.
-  std::function<void(const std::string& what)> unreadable;
+  std::function<void(const std::string& what)> unreadable = nullptr;
+  int open_files = 512;  // kept open at a time; at least 20
 };
 
 // Below `path`: live-N/, whose highest N is the live state (older ones are still being read, or left over

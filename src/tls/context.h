@@ -35,16 +35,17 @@ struct Settings {
   // Server: clients must show a certificate. Client: the server's certificate and name are checked.
   bool verify = true;
   // Of the certificate the other side shows, at most one of them: what its CN must be, or a name it must be
-  // valid for. Empty: any that the CA signed. Where there are several, one is enough.
+  // valid for. Empty: any that the CA signed.
   std::string allowed_cn;
   std::string allowed_host;
-  std::vector<std::string> allowed_cns;
-  std::vector<std::string> allowed_hosts;
   Version lowest = Version::any;
   Version highest = Version::any;
   std::vector<std::string> ciphers;  // IANA's names; empty: the library's choice
   std::vector<std::string> alpn;     // protocols to agree on, by preference (RFC 7301)
   Names names;
+  // As allowed_cn and allowed_host, where there are several: one is enough.
+  std::vector<std::string> allowed_cns = {};
+  std::vector<std::string> allowed_hosts = {};
 };
 
 // The settings, or what is wrong with them: "--tls-min-version" and the like are the caller's to name.

@@ -61,6 +61,39 @@ def the_installed_headers_are_complete_and_hold_no_new_test_double() -> None:
         assert not missing, f'{name} includes {missing}'
 
 
+def uses(kind: str, scope: str, names: list[str]) -> str:
+    """C++ that compiles only if the scope has these names, and a struct begins with these fields."""
+    usings = ''.join(f'using {scope}::{name.removesuffix("()")}; ' for name in names)
+    if kind in ('namespace', 'enum'):
+        return usings
+    code = f'struct Heir : {scope} {{ {usings}}}; '
+    if kind == 'struct':
+        values = {name: f'make<decltype({scope}::{name})>()' for name in names if not name.endswith('()')}
+        code += f'using ByPlace = decltype({scope}{{{", ".join(values.values())}}}); '
+        code += f'using ByName = decltype({scope}{{{", ".join(f".{name} = {value}" for name, value in values.items())}}});'
+    return code
+
+
+def the_installed_headers_offer_the_names_of_the_first_release() -> None:
+    code = ['template <class T> T make();']
+    fixture = Path(ROOT, 'tests', 'fixtures', 'first-release-names.txt')
+    for number, line in enumerate(fixture.read_text(encoding='utf-8').splitlines(), 1):
+        kind, *words = line.split()
+        if kind == 'include':
+            code += [f'#include "{header}"' for header in words]
+        elif kind != '#':
+            code += [f'#line {number} "{fixture.name}"', f'namespace line{number} {{ {uses(kind, words[0], words[1:])} }}']
+    # These moved out of the namespace of their to_string.
+    code += [f'auto text_of_{name} = to_string(quorate::registry::{name}{{}});' for name in ('Family', 'FaultModel')]
+    source = Path(TEMPORARY, 'names.cc')
+    source.write_text('\n'.join(code), encoding='utf-8')
+    # Without `final`, every class can have an heir that names its members.
+    copy = shutil.copytree(Path(PREFIX, 'include'), Path(TEMPORARY, 'include'))
+    for path in copy.rglob('*.h'):
+        path.write_bytes(re.sub(rb'\b((class|struct) \w+) final\b', rb'\1', path.read_bytes()))
+    command(compiler(), '-std=c++23', '-fsyntax-only', f'-I{copy}/quorate', f'-I{copy}', source)
+
+
 @functools.cache
 def built(project: str) -> str:
     build = tempfile.mkdtemp(dir=TEMPORARY)
@@ -114,6 +147,7 @@ def main():
                     the_example_of_the_first_release_counts_and_the_new_one_takes_over_its_data,
                     the_package_needs_no_library_of_the_server,
                     the_installed_headers_are_complete_and_hold_no_new_test_double,
+                    the_installed_headers_offer_the_names_of_the_first_release,
                     the_tree_can_be_a_part_of_another_project])
     finally:
         shutil.rmtree(TEMPORARY, ignore_errors=True)
