@@ -16,6 +16,12 @@ bool looks_like_a_flag(const std::string& word) {
   return word.size() > 1 && word[0] == '-' && (word[1] == '-' || is_letter(word[1]));
 }
 
+// Whether the word after an option is its value. The first release took `--strict-reconfig-check true`.
+bool takes(const CLI::Option& option, const std::string& word) {
+  if (option.get_items_expected_max() == 0) return word == "true" || word == "false";
+  return option.get_items_expected_min() > 0 || !looks_like_a_flag(word);
+}
+
 bool is_number(std::string_view text) {
   return !text.empty() && std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
 }
@@ -49,10 +55,8 @@ void Given::type(const std::vector<std::string>& words) {
     std::string name = word.substr(0, equals);
     if (name.size() > 2 && name[0] == '-' && is_letter(name[1])) name.insert(name.begin(), '-');
     const Option option = looks_like_a_flag(name) ? find(name) : nullptr;
-    const bool value_may_follow = option != nullptr && option->get_items_expected_max() > 0 &&
-                                  equals == std::string::npos && i + 1 < words.size();
-    const bool value_follows =
-        value_may_follow && (option->get_items_expected_min() > 0 || !looks_like_a_flag(words[i + 1]));
+    const bool value_follows = option != nullptr && equals == std::string::npos && i + 1 < words.size() &&
+                               takes(*option, words[i + 1]);
     if (option == nullptr || (equals == std::string::npos && !value_follows)) {
       // A word of no meaning, or a flag by itself: it says "true", or lacks its value.
       if (option != nullptr) chosen_.erase(name_of(*option));

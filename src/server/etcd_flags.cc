@@ -186,20 +186,20 @@ Or<void> open_gates(const EtcdFlags& flags, Keyspace& keyspace) {
   return {};
 }
 
+int password_cost(std::uint64_t asked) {
+  constexpr std::uint64_t most_of_bcrypt = 31;
+  if (asked < api::etcd::least_password_cost || asked > most_of_bcrypt) return api::etcd::usual_password_cost;
+  return std::min(static_cast<int>(asked), api::etcd::most_password_cost);
+}
+
 Or<void> set_users(const EtcdFlags& flags, Keyspace& keyspace) {
   auto jwt = parse_auth_token(flags.auth_token);
   if (!jwt) return wrong("--auth-token", jwt.error());
   keyspace.jwt = std::move(*jwt);
-  if (flags.auth_token_ttl == 0 || flags.auth_token_ttl > 1'000'000'000)
-    return wrong("--auth-token-ttl", "must be a number of seconds from 1");
-  keyspace.token_ttl = std::chrono::seconds(flags.auth_token_ttl);
-  using api::etcd::least_password_cost, api::etcd::most_password_cost;
-  if (flags.bcrypt_cost < least_password_cost || flags.bcrypt_cost > most_password_cost) {
-    return wrong("--bcrypt-cost", "must be from " + std::to_string(least_password_cost) + " to " +
-                                      std::to_string(most_password_cost) +
-                                      ", where a login takes seconds already");
-  }
-  keyspace.password_cost = static_cast<int>(flags.bcrypt_cost);
+  // The first release took any number for these two, as etcd does.
+  if (flags.auth_token_ttl != 0)
+    keyspace.token_ttl = std::chrono::seconds(std::min<std::uint64_t>(flags.auth_token_ttl, 1'000'000'000));
+  keyspace.password_cost = password_cost(flags.bcrypt_cost);
   keyspace.users_by_certificate = flags.client_tls.client_cert_auth;
   return {};
 }
@@ -413,6 +413,11 @@ std::expected<Config, std::string> from_etcd_flags(const EtcdFlags& flags) {
   if (auto set = set_peer_tls(flags, config); !set) return std::unexpected(set.error());
   auto keyspace = keyspace_of(flags);
   if (!keyspace) return std::unexpected(keyspace.error());
+  if (std::cmp_not_equal(keyspace->password_cost, flags.bcrypt_cost)) {
+    config.warnings.push_back("--bcrypt-cost must be from " + std::to_string(api::etcd::least_password_cost) +
+                              " to " + std::to_string(api::etcd::most_password_cost) +
+                              "; passwords are hashed with " + std::to_string(keyspace->password_cost));
+  }
   config.keyspaces.push_back(std::move(*keyspace));
   note_plain_text(config);
   return config;
