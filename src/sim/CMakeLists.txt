@@ -4,7 +4,7 @@ quorate_library(world
           protocol_judge.cc durable_shadow.cc read_judge.cc skeptic.cc trace.cc disk_faults.cc damaged_frame.cc lies.cc ambush.cc
           ambush_hunt.cc node.cc node_log.cc node_timers.cc node_trace.cc clients.cc lasting_partition.cc world.cc
           world_disks.cc world_faults.cc world_majority.cc world_operators.cc world_recovery.cc world_together.cc
-          world_trial.cc
+          world_trial.cc patience.cc
   DEPENDS quorate_core quorate_crypto quorate_storage quorate_net quorate_replica quorate_check fmt::fmt PkgConfig::xxhash)
 quorate_library(sim
   SOURCES workload_model.cc etcd_workload.cc etcd_chronicle.cc etcd_transactions.cc etcd_sessions.cc znode_workload.cc
@@ -26,7 +26,7 @@ target_compile_options(quorate_world PRIVATE -ffp-contract=off)
 target_compile_options(quorate_sim PRIVATE -ffp-contract=off)
 # The bugs of one protocol are in its folder.
 file(GLOB planted_bugs CONFIGURE_DEPENDS ../agreement/*/planted_bugs_test.cc ../replog/*/planted_bugs_test.cc)
-quorate_test(sim SOURCES ${planted_bugs} sim_core_test.cc acceptor_judge_test.cc checks_test.cc disk_faults_test.cc node_test.cc read_judge_test.cc crash_points_test.cc etcd_chronicle_test.cc lease_time_test.cc run_test.cc planted_bugs_test.cc planted_states_test.cc scenario_test.cc theatre/theatre_test.cc DEPENDS quorate_sim)
+quorate_test(sim SOURCES ${planted_bugs} sim_core_test.cc acceptor_judge_test.cc checks_test.cc disk_faults_test.cc node_test.cc patience_test.cc read_judge_test.cc crash_points_test.cc etcd_chronicle_test.cc lease_time_test.cc run_test.cc planted_bugs_test.cc planted_states_test.cc scenario_test.cc theatre/theatre_test.cc DEPENDS quorate_sim)
 if(TARGET sim_test)
   target_compile_definitions(sim_test PRIVATE QUORATE_REGRESSIONS="${PROJECT_SOURCE_DIR}/tests/regressions/sim.txt"
                              QUORATE_SCENARIOS="${PROJECT_SOURCE_DIR}/tests/scenarios"

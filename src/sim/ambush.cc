@@ -80,6 +80,7 @@ void Ambushes::end(std::uint32_t number) {
 }
 
 void Ambushes::over() {
+  over_ = true;
   acts_.clear();
   hunts_.clear();
   prey_.clear();
@@ -122,6 +123,7 @@ bool Ambushes::sends(const Node& from, std::uint32_t to, const Bytes& frame, std
     ++hold.count[kind];
     powers_->took_effect(hold.number);
     hold.held.push_back({EventKind::deliver, to, stamp, from.id().value, frame});
+    if (!hold.copies) stage_->patience.harmed(slot, to, stage_->now);
     return !hold.copies;
   }
   return false;
@@ -168,6 +170,16 @@ void Ambushes::sleep(std::uint32_t slot, Rng rng) {
   later(until + lasts, [this, slot] {
     Node& node = powers_->node(slot);
     if (node.up()) node.resume();
+  });
+}
+
+// No planned moment would meet this one. It wakes within its lease, or soon after.
+void Ambushes::outlived(Node& leader, Rng& rng) {
+  if (over_ || !stage_->options.faults.has(FaultKind::sleeping_leader)) return;
+  leader.pause();
+  const Duration timeout = stage_->tuning.settings.election_timeout;
+  later(rng.between(timeout / 10, timeout * 3 / 2), [&leader] {
+    if (leader.up()) leader.resume();
   });
 }
 

@@ -9,7 +9,8 @@
 //                     until the very node they go to leads again
 //   crash_after_send  a node loses power in the very step in which it sends a message of one kind
 //   usurper           one node stops hearing the leader; when it noticed, the leader is cut off from all
-//   sleeping_leader   a leader stands still, unheard, while others go on; it wakes before it hears of them
+//   sleeping_leader   a leader stands still, unheard, while others go on; it wakes before it hears of them.
+//                     Also one whose generation has ended at another node first
 //   late_bridge       a node misses what happens for a while, then is the only one the others can talk to
 //   deaf_leader       a leader hands over, or its followers start again, and it hears of nothing from then
 //   on;
@@ -63,6 +64,7 @@ class Ambushes {
   // Told by the nodes. True if the frame is held back.
   [[nodiscard]] bool sends(const Node& from, std::uint32_t to, const Bytes& frame, std::uint64_t stamp);
   void sees_leader(const Node& node);
+  void outlived(Node& leader, Rng& rng);  // its generation has just ended, and it does not know
 
  private:
   using Links = std::vector<std::pair<std::uint32_t, std::uint32_t>>;
@@ -140,6 +142,7 @@ class Ambushes {
   std::vector<Usurper> usurpers_;
   std::vector<Deaf> deaf_;
   bool watching_frames_ = false;
+  bool over_ = false;
 };
 
 }  // namespace quorate::sim

@@ -165,7 +165,7 @@ void Clients::operate(Node& node, std::size_t at, bool run) {
 void Clients::write(std::uint32_t client, Node& node, std::size_t at) {
   Env env = node.env();
   const Bytes command = stage_->model.command(history_[at], id_of(at));
-  const Asked asked{&node, env.now, stage_->now};
+  const Asked asked{&node, env.now, stage_->patience.asked(node)};
   auto done = [this, client, at, command, asked](replica::Outcome<Bytes> outcome) {
     if (asked.node->unreadable()) return end(client, at, End::unknown);
     if (!outcome) {
@@ -177,6 +177,7 @@ void Clients::write(std::uint32_t client, Node& node, std::size_t at) {
     stage_->model.result(*outcome, history_[at]);
     stage_->checks.acknowledged(id_of(at));
     seen_ = std::max(seen_, asked.node->replica().applied());
+    count_owed(asked);
     end(client, at, End::answered);
   };
   node.replica().propose(env, command, std::move(done));
@@ -186,7 +187,7 @@ void Clients::read(std::uint32_t client, Node& node, std::size_t at) {
   Env env = node.env();
   const bool lease = clients_[client].rng.chance(stage_->tuning.lease_reads);
   const auto mode = lease ? replicated_log::ReadMode::lease : replicated_log::ReadMode::quorum;
-  const Asked asked{&node, env.now, stage_->now};
+  const Asked asked{&node, env.now, stage_->patience.asked(node)};
   auto done = [this, client, at, &node, asked](replica::Outcome<Index> outcome) {
     if (!outcome) {
       judge_patience(asked, at, outcome.error());
@@ -196,6 +197,7 @@ void Clients::read(std::uint32_t client, Node& node, std::size_t at) {
     if (node.unreadable()) return end(client, at, End::unknown);
     history_[at].index = outcome->value;
     seen_ = std::max(seen_, *outcome);
+    count_owed(asked);
     end(client, at, End::answered);
   };
   // From that index on a read is linearizable too, so the same judges apply.
@@ -230,19 +232,40 @@ bool Clients::judge_doubt(const Asked& asked, std::size_t at) {
   return in_state;
 }
 
-// While nothing goes wrong, everything has its answer in time.
+// While nothing goes wrong, or only to nodes that are not needed, everything has its answer in time.
 void Clients::judge_patience(const Asked& asked, std::size_t at, replica::Failure failure) {
   const bool late = failure == replica::Failure::timed_out || failure == replica::Failure::no_leader;
+  if (!late || excused(*asked.node)) return;
+  const auto fail = [&](const char* property, const std::string& though) {
+    stage_->checks.fail(
+        property,
+        fmt::format("node {} has no answer after {} ms, and {}: {}", asked.node->id().value,
+                    (stage_->now - asked.request.at).count() / 1'000'000, though, to_string(history_[at])));
+  };
+  if (stage_->calm && asked.request.at > stage_->disturbed)
+    return fail("needless time-out", "nothing went wrong");
+  const auto circle = stage_->patience.circle(asked.request);
+  if (!circle) return;
+  std::string spared;
+  for (std::uint64_t id = 1; id <= most_nodes; ++id) {
+    if ((circle->nodes & check::set_of(NodeId(id))) != 0) spared += fmt::format(" {}", id);
+  }
+  fail("unexplained time-out", "no fault struck the nodes" + spared);
+}
+
+// With or without faults.
+bool Clients::excused(const Node& asked) const {
   // A leader that may hold few commands at once refuses others', again and again.
-  const bool crowded = stage_->tuning.replica.max_pending < clients_.size() * 2;
-  if (!late || crowded || !stage_->calm || asked.at <= stage_->disturbed) return;
+  if (stage_->tuning.replica.max_pending < clients_.size() * 2) return true;
   // Who was removed may not have heard of it, and looks for a leader that no longer hears it.
   const auto& members = stage_->checks.membership();
-  if (members && members->find(asked.node->id()) == nullptr) return;
-  stage_->checks.fail(
-      "needless time-out",
-      fmt::format("node {} has no answer after {} ms, and nothing went wrong: {}", asked.node->id().value,
-                  (stage_->now - asked.at).count() / 1'000'000, to_string(history_[at])));
+  return members && members->find(asked.id()) == nullptr;
+}
+
+void Clients::count_owed(const Asked& asked) {
+  if (excused(*asked.node)) return;
+  const auto circle = stage_->patience.circle(asked.request);
+  if (circle && circle->under_faults) ++owed_under_faults_;
 }
 
 Clients::End Clients::of(replica::Failure failure) {

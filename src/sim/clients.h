@@ -46,6 +46,7 @@ class Clients {
   [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }
   [[nodiscard]] std::uint64_t acknowledged_by_quorum() const { return by_quorum_; }
   [[nodiscard]] std::uint64_t unknown() const { return unknown_; }
+  [[nodiscard]] std::uint64_t owed_under_faults() const { return owed_under_faults_; }
 
  private:
   struct Client {
@@ -69,10 +70,12 @@ class Clients {
   struct Asked {
     Node* node;
     Instant local;  // by the node's clock
-    Moment at;
+    Patience::Request request;
   };
   bool judge_doubt(const Asked& asked, std::size_t at);
   void judge_patience(const Asked& asked, std::size_t at, replica::Failure failure);
+  [[nodiscard]] bool excused(const Node& asked) const;
+  void count_owed(const Asked& asked);
   enum class End : std::uint8_t { answered, unknown, nothing };
   [[nodiscard]] bool reads_at_index(std::size_t at) const;
   void end(std::uint32_t client, std::size_t at, End how);
@@ -99,6 +102,7 @@ class Clients {
   std::uint64_t acknowledged_ = 0;
   std::uint64_t by_quorum_ = 0;  // without reads at an index, which one node answers alone
   std::uint64_t unknown_ = 0;
+  std::uint64_t owed_under_faults_ = 0;  // answered, and a time-out would have been a finding
 
  public:
   // The history without what never happened, each write with its place in the log.

@@ -307,6 +307,7 @@ void Node::gather() {
 
 void Node::schedule(EventKind kind, Duration mean, std::uint64_t number) {
   const Moment at = stage_->now + mean * 3 / 10 + exponential(rng_, mean * 7 / 10);
+  if (sync_time_ != stage_->tuning.sync_time) stage_->patience.harmed(slot_, at);
   stage_->queue.push(at, {kind, slot_, process_, number, {}});
 }
 
@@ -326,6 +327,7 @@ void Node::send(NodeId to, Bytes frame) {
 
 void Node::transmit(std::uint32_t target, Bytes frame, ReadJudge::Stamp stamp) {
   const auto fate = stage_->network.send(stage_->now, slot_, target);
+  stage_->patience.sent(slot_, target, fate);
   if (stage_->trace != nullptr) {
     Trace::Line line(*stage_->trace, stage_->now, "send");
     line.field("node", id_.value).field("to", target + 1);
@@ -431,7 +433,7 @@ void Node::leader_changed(NodeId leader, Epoch epoch) {
   epoch_ = epoch;
   if (leader == id_) {
     ++stage_->leaderships;
-    stage_->skeptic->elected();
+    stage_->skeptic->elected(*this);
   }
   stage_->ambushes->sees_leader(*this);
   if (stage_->trace != nullptr) {

@@ -41,6 +41,7 @@ class Node final : public replica::Host {
 
   [[nodiscard]] bool up() const { return replica_ != nullptr; }
   [[nodiscard]] bool paused() const { return paused_; }
+  [[nodiscard]] bool stalled() const { return stalled_; }
   [[nodiscard]] NodeId id() const { return id_; }
   [[nodiscard]] std::uint32_t slot() const { return slot_; }
   [[nodiscard]] replica::Replica& replica() { return *replica_; }

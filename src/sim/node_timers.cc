@@ -49,6 +49,7 @@ void Node::set_speed(std::int64_t ppm) {
 
 void Node::jump(Duration by) {
   clock_.jump(stage_->now, by);
+  stage_->patience.harmed(slot_, stage_->now);
   rearm_timers();
 }
 

@@ -76,6 +76,7 @@ struct Result {
   Duration first_commit{};  // from healing until something new was committed
   std::uint64_t acknowledged = 0;
   std::uint64_t unknown = 0;
+  std::uint64_t owed_under_faults = 0;  // requests that had to be answered while a member was harmed
   std::uint64_t epochs = 0;
   std::uint64_t successions = 0;  // changes of protocol that took place
   std::uint64_t rejoined = 0;     // logs that were damaged and given up for what others had

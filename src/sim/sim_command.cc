@@ -116,6 +116,7 @@ class Sweep {
           "{}\n",
           spread(pauses_), most_leaders_);
     fmt::print("{}\n", coverage_.at_once());
+    fmt::print("requests that had to be answered while a member was harmed: {}\n", owed_);
     if (arguments_->options.damaged_majority)
       fmt::print("without a whole quorum at the end, and waiting: {} seeds; {} nodes refused to start\n",
                  waiting_, refused_);
@@ -136,6 +137,7 @@ class Sweep {
   bool took(const Result& result) {
     events_ += result.events;
     acknowledged_ += result.acknowledged;
+    owed_ += result.owed_under_faults;
     rejoined_ += result.rejoined;
     silent_losses_ += result.silent_losses;
     refused_ += result.refused;
@@ -198,6 +200,7 @@ class Sweep {
   std::uint64_t failed_ = 0;
   std::uint64_t events_ = 0;
   std::uint64_t acknowledged_ = 0;
+  std::uint64_t owed_ = 0;
   std::uint64_t rejoined_ = 0;
   std::uint64_t silent_losses_ = 0;
   std::uint64_t refused_ = 0;

@@ -12,6 +12,7 @@
 #include "sim/event_queue.h"
 #include "sim/network.h"
 #include "sim/options.h"
+#include "sim/patience.h"
 #include "sim/read_judge.h"
 #include "sim/trace.h"
 
@@ -34,6 +35,7 @@ struct Tuning {
   bool index_reads = false;    // every other read names the newest index that a client has seen
   bool transactions = false;   // clients of the etcd model ask for all kinds, and read the past
   std::int64_t drift_ppm = 0;  // clocks run at most this much fast or slow
+  bool tries_leaders = true;   // the skeptic and the trials aim at the leaders of each generation
 };
 
 struct Stage {
@@ -52,6 +54,7 @@ struct Stage {
   const WorkloadModel& model;
   Checks checks;
   ReadJudge reads;
+  Patience patience{*this};
   Tuning tuning;
   Trace* trace = nullptr;
   // A client's operation reaches a node; `run` is false if the node dies before it looks at it.

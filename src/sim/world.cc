@@ -24,6 +24,7 @@ World::World(const Options& options, const WorkloadModel& model, std::uint64_t s
   stage_.ambushes = &ambushes_;
   stage_.chunk_sent = [this](std::uint32_t from, std::uint32_t to) { cut_snapshots(from, to); };
   stage_.skeptic = &skeptic_;
+  stage_.patience.watch(nodes_);
   tune();
   plan();
   found_cluster();
@@ -98,6 +99,8 @@ void World::tune() {
   if (options_.lease_reads) tuning.lease_reads = 1;
   tuning.transactions = Rng(seed_ ^ 0x54'584e'3337).chance(0.5);  // drawn apart, as the bounds above
   tuning.index_reads = seed_ % 15 == 7;
+  // Drawn apart, and for no seed of tests/regressions that changes the protocol.
+  tuning.tries_leaders = options_.changes.empty() || Rng(seed_ ^ 0x4c44'055f'e82f).chance(0.7);
   if (options_.crash) {  // so that a short script cuts, recycles and installs
     settings.keep_entries = rng.between(0, 10);
     replica.flush_after_entries = rng.between(3, 20);
@@ -202,6 +205,7 @@ Result World::run() {
   result.first_commit = committed_at_ - healed_at_;
   result.acknowledged = clients_->acknowledged();
   result.unknown = clients_->unknown();
+  result.owed_under_faults = clients_->owed_under_faults();
   result.epochs = stage_.checks.epochs();
   result.successions = stage_.checks.generation();
   result.rejoined = stage_.rejoined;
@@ -223,7 +227,9 @@ Result World::run() {
 
 void World::step() {
   stage_.now = stage_.queue.next_at();
+  stage_.patience.look();
   dispatch(stage_.queue.pop());
+  skeptic_.look();
   if (stage_.trace != nullptr) stage_.trace->links(stage_.now, stage_.network.cuts());
   if (!std::exchange(stage_.halts, false)) return;
   for (auto& node : nodes_) {
@@ -255,7 +261,9 @@ void World::dispatch(Event&& event) {
     case EventKind::insist: insist(static_cast<std::uint32_t>(event.number)); break;
     case EventKind::deliver:
       stage_.note(XXH3_64bits(event.frame.data(), event.frame.size()));
-      if (!stage_.network.carries(static_cast<std::uint32_t>(event.number - 1), event.node)) return;
+      if (const auto from = static_cast<std::uint32_t>(event.number - 1);
+          !stage_.network.carries(from, event.node))
+        return stage_.patience.harmed(from, event.node, stage_.now);
       [[fallthrough]];
     default: {
       if (event.node >= nodes_.size()) return;

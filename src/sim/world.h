@@ -73,6 +73,7 @@ class World final : private Powers {
     bool made = false;
     std::uint64_t restores = 0;  // of the node, when it was back
   };
+  [[nodiscard]] bool leaders();  // of epochs, in the generation that the members run
   Trial::Kind draw_trial();
   void begin_trial(Trial::Kind kind);
   void continue_trial();

@@ -31,8 +31,13 @@ void World::judge_leadership() {
                        fmt::format("{} leaders, though only followers were cut off", stage_.checks.epochs()));
 }
 
+bool World::leaders() {
+  if (options_.changes.empty()) return options_.leaders();
+  return std::ranges::all_of(members(), [this](Node* node) { return has_leaders(stage_, *node); });
+}
+
 World::Trial::Kind World::draw_trial() {
-  return options_.leaders() ? static_cast<Trial::Kind>(rng_.below(6)) : Trial::Kind::change;
+  return leaders() ? static_cast<Trial::Kind>(rng_.below(6)) : Trial::Kind::change;
 }
 
 void World::begin_trial(Trial::Kind kind) {
@@ -76,6 +81,10 @@ void World::continue_trial() {
 
 // False if this is no cluster in which anything must follow: it must bear the loss of one voter.
 bool World::start_trial() {
+  // The protocol may have changed since the trial was drawn.
+  const auto may_lie = [](Node* node) { return node->up() && node->replica().byzantine(); };
+  const bool of_leaders = trial_.kind != Trial::Kind::change && trial_.kind != Trial::Kind::parted;
+  if (std::ranges::any_of(members(), may_lie) || (of_leaders && !leaders())) return false;
   if (trial_.kind == Trial::Kind::change) {
     start_changes();
     return true;
@@ -94,7 +103,7 @@ bool World::start_trial() {
   }
   if (trial_.kind == Trial::Kind::parted && leader != nullptr && !now.joint())
     return start_partition(std::move(followers), *leader);
-  const std::size_t needed = options_.quorums().to_elect(now.voters().size());
+  const std::size_t needed = stage_.checks.last_judge().rule().to_elect(now.voters().size());
   const bool at_follower = trial_.kind != Trial::Kind::stall && trial_.kind != Trial::Kind::lonely;
   if (now.joint() || leader == nullptr || followers.size() < needed) return false;
   trial_.node = at_follower ? followers[rng_.below(followers.size())] : leader;
