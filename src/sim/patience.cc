@@ -14,6 +14,9 @@ constexpr int lead_timeouts = 2;       // of elections, for what harm has set of
 
 void Patience::look() {
   const Moment now = stage_->now;
+  // Until a change is in force the former members are needed, though a node tells of the new ones only.
+  const Index in_force =
+      stage_->checks.membership_index() + stage_->checks.last_judge().witness().nature().window;
   for (const auto& node : *nodes_) {
     Seen& seen = seen_[node->slot()];
     const bool runs = node->up() && !node->halted() && !node->paused();
@@ -26,6 +29,7 @@ void Patience::look() {
       seen.generation = replica.generation().number;
       seen.changed = now;
     }
+    if (replica.applied() < std::max(seen.members, in_force)) seen.changed = now;
     if (replica.applied() >= seen.next_index) {
       seen.next_index = stage_->checks.last_committed();
       seen.level = replica.applied() >= seen.next_index ? now : seen.next_level;
