@@ -129,7 +129,11 @@ void Changes::leader_changed() {
 
 void Changes::membership_changed(const rl::MembershipChanged& event) {
   if (event.committed) {  // with it what came of them; not of those that waited for this
-    std::erase_if(reconfigurations_of_others_, [&](const auto& asked) { return !held_.holds(asked.first); });
+    std::erase_if(reconfigurations_of_others_, [&](const auto& asked) {
+      if (held_.holds(asked.first)) return false;
+      remember(asked.second, rl::Refusal::lost_leadership);  // a late copy must not be refused for good
+      return true;
+    });
   }
   if (event.done != 0) lasting_ = event.done;
   finish_in_force();
@@ -221,11 +225,15 @@ void Changes::on_frame(Env& env, NodeId from, const ForwardTransfer& frame) {
   answer(asker, refused ? std::optional(refused->reason) : std::nullopt);
 }
 
+void Changes::remember(const Asker& asker, rl::Refusal for_copies) {
+  refusals_.emplace_back(asker, for_copies);
+  if (refusals_.size() > most_changes) refusals_.pop_front();
+}
+
 void Changes::answer(const Asker& asker, std::optional<rl::Refusal> refusal, bool ended) {
-  if (refusal && (refusal == rl::Refusal::lost_leadership || final_failure({}, *refusal, ended))) {
-    refusals_.emplace_back(asker, *refusal);
-    if (refusals_.size() > most_changes) refusals_.pop_front();
-  }
+  if (refusal && (refusal == rl::Refusal::lost_leadership || final_failure({}, *refusal, ended)))
+    remember(asker, *refusal);
+  if (!refusal && ended) remember(asker, rl::Refusal::lost_leadership);
   common_.send(asker.node,
                ForwardAnswer{asker.id, !refusal, static_cast<std::uint8_t>(refusal.value_or(rl::Refusal())),
                              common_.leader, asker.incarnation, ended});

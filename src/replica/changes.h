@@ -67,6 +67,7 @@ class Changes {
   void ask(Env& env, std::uint64_t id);
   void answered(std::uint64_t id, std::optional<replicated_log::Refusal> refusal, bool ended = false);
   void ended(std::uint64_t id, std::optional<replicated_log::Refusal> refusal);
+  void remember(const Asker& asker, replicated_log::Refusal for_copies);
   void answer(const Asker& asker, std::optional<replicated_log::Refusal> refusal, bool ended = false);
   [[nodiscard]] static std::optional<Failure> final_failure(const Change& change,
                                                             replicated_log::Refusal refusal, bool ended);
@@ -82,7 +83,8 @@ class Changes {
   // Of other nodes, accepted here, by the protocol's id.
   std::map<std::uint64_t, Asker> transfers_of_others_;
   std::map<std::uint64_t, Asker> reconfigurations_of_others_;
-  // The latest refusals for good or in doubt. A late copy of such a request gets the same answer.
+  // The latest refusals for good or in doubt. A late copy of such a request gets the same answer. A copy of
+  // one that was carried out is left in doubt: its asker sees the outcome in the log.
   std::deque<std::pair<Asker, replicated_log::Refusal>> refusals_;
 };
 

@@ -410,6 +410,22 @@ TEST(Replica, AChangeIsDoneAsSoonAsItsLeaderKnowsThatItLasts) {
   EXPECT_THAT(leader.outcomes, ElementsAre("done"));
 }
 
+// Its asker may not have heard the first answer, and would take a refusal for the outcome.
+TEST(Replica, ACopyOfARequestThatWasCarriedOutIsLeftInDoubt) {
+  for (const bool committed : {true, false}) {
+    Leading leader({1, 2});
+    const ForwardReconfigure request{7, Leading::voters({1}), 3, {}, false, true};
+    leader.receive(2, ForwardReconfigure(request));
+    const auto id = leader.protocol->asked<rl::Reconfigure>().at(0).id;
+    leader.emit(rl::MembershipChanged{{request.members, {}, {}}, Index(), committed, committed ? 0 : id});
+    leader.receive(2, ForwardReconfigure(request));
+    EXPECT_EQ(leader.asked(), 1U);
+    const auto answer = leader.host.take<ForwardAnswer>().back().second;
+    EXPECT_FALSE(answer.accepted);
+    EXPECT_EQ(answer.refusal, std::uint8_t(rl::Refusal::lost_leadership));
+  }
+}
+
 TEST(Replica, WhoForwardedAChangeIsToldThatItLasts) {
   Leading leader({1, 2});
   Changing follower;
