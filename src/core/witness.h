@@ -15,6 +15,7 @@
 
 #include <boost/mp11/algorithm.hpp>
 
+#include "core/byzantine_log.h"
 #include "core/choices.h"
 #include "core/codec.h"
 #include "core/entry.h"
@@ -66,7 +67,17 @@ struct HandsOver {};  // of a message alone: its receiver is to lead next
 struct Released {     // a record is erased that bound it in this slot
   Index slot;
 };
-using Pledge = std::variant<Vote, Begun, Promised, Accepted, AcceptedAgain, HandsOver, Released>;
+// Of Order::certificates. In this view and phase the node stands for this value in these slots, and for no
+// other. There a Promised without a slot says that it endorses nothing new in a view below the ballot's
+// round.
+struct Endorsed {
+  Epoch view;
+  std::uint8_t phase = 0;   // from 0
+  Index first;              // none: a view has one value, wherever that comes to stand
+  std::uint64_t slots = 1;  // a message may name only the first
+  std::string digest;
+};
+using Pledge = std::variant<Vote, Begun, Promised, Accepted, AcceptedAgain, HandsOver, Released, Endorsed>;
 using Pledges = std::vector<Pledge>;
 
 // A member asks the leader on behalf of its own clients' reads, or is answered.
@@ -79,8 +90,9 @@ struct Read {
 
 // How entries get their place. It decides which properties are judged (check/, sim/checks.h).
 enum class Order : std::uint8_t {
-  log,    // nodes copy the log of a leader, elected by a quorum whose logs are not ahead of its own
-  slots,  // a quorum of acceptors accepts each entry in its slot, under one ballot
+  log,           // nodes copy the log of a leader, elected by a quorum whose logs are not ahead of its own
+  slots,         // a quorum of acceptors accepts each entry in its slot, under one ballot
+  certificates,  // n - f of n nodes endorse each entry, in each phase
 };
 
 struct Nature {
@@ -88,6 +100,9 @@ struct Nature {
   bool epochs = true;             // each epoch has at most one leader
   bool reads_take_slots = false;  // a read is answered by a slot that is decided after it was asked
   std::uint64_t window = 0;       // a change of members is in force so many slots behind its own
+  // Of Order::certificates: an entry is committed by the last of so many phases, in so many views in a row.
+  std::uint8_t phases = 1;
+  std::uint8_t views_in_a_row = 1;
 };
 
 }  // namespace quorate::witness
@@ -120,6 +135,8 @@ class Witness {
 
   // The protocol with bounds of its own that are so small that a run reaches them; none: it has no others.
   [[nodiscard]] virtual replicated_log::Factory confined(Rng& /*rng*/) const { return {}; }
+  // The same in the place of Descriptor::make_byzantine.
+  [[nodiscard]] virtual byzantine_log::Factory confined_byzantine(Rng& /*rng*/) const { return {}; }
 
   // A well-formed message that no honest node would have sent. One that carries a value carries this one, if
   // it is not empty.

@@ -8,9 +8,11 @@
 #include "agreement/paxos/witness.h"
 #include "registry/options.h"
 #include "replog/hotstuff/hotstuff.h"
+#include "replog/hotstuff/witness.h"
 #include "replog/multi_paxos/multi_paxos.h"
 #include "replog/multi_paxos/witness.h"
 #include "replog/pbft/pbft.h"
+#include "replog/pbft/witness.h"
 #include "replog/raft/raft.h"
 #include "replog/raft/witness.h"
 #include "replog/slots/slot_log.h"
@@ -95,6 +97,7 @@ std::span<const Descriptor> detail::registered() {
        .nodes_for = replicas_for,
        .begin_with = state_alone,
        .can = {.membership = true},
+       .witness = &pbft::witness(),
        .make_byzantine = pbft::make_pbft},
       {.name = "hotstuff",
        .title = "Chained HotStuff",
@@ -103,6 +106,7 @@ std::span<const Descriptor> detail::registered() {
        .nodes_for = replicas_for,
        .begin_with = state_alone,
        .can = {.membership = true},
+       .witness = &hotstuff::witness(),
        .make_byzantine = hotstuff::make_hotstuff},
   };
   return protocols;

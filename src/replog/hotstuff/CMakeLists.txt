@@ -9,6 +9,7 @@ quorate_library(hotstuff
           pacemaker.cc
           recovery.cc
           voting.cc
+          witness.cc
   DEPENDS quorate_byzantine)
 quorate_test(hotstuff
   SOURCES attacks_test.cc
