@@ -22,6 +22,8 @@ class Successions {
 
   // The end of the last generation is committed. `origin` proposed it.
   [[nodiscard]] std::optional<std::string> begun(NodeId origin, std::string protocol);
+  // It ends for a change of members, and the protocol stays.
+  void renewed() { generations_.push_back({NodeId(), generations_.back().protocol}); }
 
   [[nodiscard]] std::size_t asked(NodeId at, std::string protocol);  // its number
   [[nodiscard]] std::optional<std::string> done(std::size_t number, std::uint64_t generation) const;

@@ -4,7 +4,7 @@ quorate_library(world
           protocol_judge.cc durable_shadow.cc read_judge.cc skeptic.cc trace.cc disk_faults.cc damaged_frame.cc lies.cc ambush.cc
           ambush_hunt.cc node.cc node_log.cc node_timers.cc node_trace.cc clients.cc lasting_partition.cc world.cc
           world_disks.cc world_faults.cc world_majority.cc world_operators.cc world_recovery.cc world_together.cc
-          world_trial.cc patience.cc
+          world_trial.cc patience.cc world_byzantine.cc certificate_judge.cc
   DEPENDS quorate_core quorate_crypto quorate_storage quorate_net quorate_replica quorate_check fmt::fmt PkgConfig::xxhash)
 quorate_library(sim
   SOURCES workload_model.cc etcd_workload.cc etcd_chronicle.cc etcd_transactions.cc etcd_sessions.cc znode_workload.cc

@@ -1,6 +1,7 @@
 #include "sim/checks.h"
 
 #include "core/codec.h"
+#include "quorum/quorum.h"
 #include "replica/generation.h"
 #include "replica/messages.h"
 #include "sim/frame_kind.h"
@@ -9,8 +10,10 @@ namespace quorate::sim {
 
 namespace {
 
+// A vote that nobody has seconded yet still stands.
 bool in_doubt(replica::Failure failure) {
-  return failure == replica::Failure::timed_out || failure == replica::Failure::stopping;
+  return failure == replica::Failure::timed_out || failure == replica::Failure::stopping ||
+         failure == replica::Failure::unseconded;
 }
 
 }  // namespace
@@ -18,6 +21,7 @@ bool in_doubt(replica::Failure failure) {
 Checks::Checks(const WorkloadModel& model, const Descriptor& first, std::span<const Descriptor> later)
     : model_(&model),
       later_(later),
+      protocol_(first.name),
       changes_(judges_.emplace_back(first, Index(), verdict_).copies()),
       successions_(std::string(first.name)) {}
 
@@ -100,15 +104,38 @@ void Checks::committed(NodeId node, const std::vector<Entry>& entries) {
   judges_[generation].committed(node, entries);
 }
 
+// Where members may lie, f + 1 voters must have asked for the same last. Who was removed does not come back.
+bool Checks::carried(const replica::Command& command, const replica::Succession& asked) {
+  for (const NodeId former : removal_.former()) {
+    if (std::ranges::find(asked.members, former, &Member::id) != asked.members.end()) return false;
+  }
+  motions_[command.id.origin] = command.body;
+  const auto votes = std::ranges::count(motions_, command.body, &std::pair<const NodeId, Bytes>::second);
+  const Membership& members = membership_ ? *membership_ : initial_;
+  if (std::cmp_less_equal(votes, quorum::byzantine_faults(members.members.size()))) return false;
+  motions_.clear();
+  council_.adjourn(members);
+  return true;
+}
+
 // It counts as replica::State::succeed() says.
 void Checks::succeed(const replica::Command& command, const Entry& entry) {
   const auto asked = codec::decode<replica::Succession>(command.body);
-  const Membership& members = membership_ ? *membership_ : initial_;
+  Membership members = membership_ ? *membership_ : initial_;
   if (!asked || asked->ends != ends_.size() || members.joint()) return;
+  const bool keeps_members = asked->members.empty() || same_members(asked->members, members.members);
+  if (!(last_judge().byzantine() ? carried(command, *asked) : keeps_members)) return;
   const auto next = std::ranges::find(later_, asked->to, &Descriptor::name);
   if (next == later_.end()) return fail("generations", "the run has no protocol \"" + asked->to + "\"");
   ends_.push_back(entry.index);
-  take("change of protocol", successions_.begun(command.id.origin, asked->to));
+  if (last_judge().byzantine() && !asked->members.empty()) {
+    successions_.renewed();
+    members = {asked->members, {}, {}};
+    changed(entry, members);
+  } else {
+    take("change of protocol", successions_.begun(command.id.origin, asked->to));
+  }
+  protocol_ = next->name;
   ProtocolJudge& judge = judges_.emplace_back(*next, entry.index, verdict_);
   take("changes", changes_.next_generation(judge.copies()));
   // Who has not come here yet may do so at any time, and vote with an empty log.
@@ -118,20 +145,28 @@ void Checks::succeed(const replica::Command& command, const Entry& entry) {
   }
 }
 
+void Checks::changed(const Entry& entry, Membership membership) {
+  removal_.committed(entry.index, membership);
+  take("changes", changes_.committed(entry.index, entry.epoch, membership));
+  if (entry.index <= membership_index_) return;
+  membership_index_ = entry.index;
+  membership_ = std::move(membership);
+}
+
+Bytes Checks::open_signed(const Entry& entry) {
+  const auto opened = codec::decode<replica::SignedEntry>(entry.payload);
+  if (!opened) return {};
+  council_.hear(opened->signer, {opened->report.reading, {}}, membership_ ? *membership_ : initial_);
+  return opened->batch;
+}
+
 void Checks::first_committed(const Entry& entry) {
   if (entry.kind == EntryKind::membership) {
-    auto membership = codec::decode<Membership>(entry.payload);
-    if (membership) {
-      removal_.committed(entry.index, *membership);
-      take("changes", changes_.committed(entry.index, entry.epoch, *membership));
-    }
-    if (membership && entry.index > membership_index_) {
-      membership_index_ = entry.index;
-      membership_ = std::move(*membership);
-    }
+    if (auto membership = codec::decode<Membership>(entry.payload)) changed(entry, std::move(*membership));
   }
   if (entry.kind != EntryKind::payload) return;
-  auto batch = codec::decode<replica::CommandBatch>(entry.payload);
+  const bool is_signed = last_judge().byzantine();
+  auto batch = codec::decode<replica::CommandBatch>(is_signed ? open_signed(entry) : entry.payload);
   if (!batch) return;
   if (!batch->successor.none() && !batch->commands.empty()) {
     if (admission_.admit(batch->commands.back())) succeed(batch->commands.back(), entry);
@@ -141,6 +176,7 @@ void Checks::first_committed(const Entry& entry) {
     if (!admission_.admit(command)) continue;
     if (companion_ != nullptr) companion_->committed(command, entry.index);
     const std::uint64_t id = model_->id_of(command.body);
+    if (id != 0 && is_signed) ++signed_commands_;
     if (id != 0) take("refused means not done", durability_.committed(id, entry.index));
   }
 }

@@ -21,6 +21,7 @@
 #include "check/successions.h"
 #include "core/descriptor.h"
 #include "core/entry.h"
+#include "replica/bft/council.h"
 #include "replica/generation.h"
 #include "replica/operations.h"
 #include "sim/admission.h"
@@ -117,6 +118,13 @@ class Checks {
   void handed_over(NodeId by, NodeId to, Epoch epoch);
   // Of the last generation.
   [[nodiscard]] const ProtocolJudge& last_judge() const { return judges_.back(); }
+  [[nodiscard]] std::string_view protocol() const { return protocol_; }
+  // The time that models are told with the command at hand, where members may lie.
+  [[nodiscard]] std::optional<Duration> agreed_time() const {
+    return last_judge().byzantine() ? std::optional(council_.time) : std::nullopt;
+  }
+  // Commands of clients that took effect under a Byzantine protocol.
+  [[nodiscard]] std::uint64_t signed_commands() const { return signed_commands_; }
   [[nodiscard]] Epoch latest_epoch() const { return judges_.back().latest_epoch(); }
   [[nodiscard]] const check::LogCopies& copies() const { return judges_.back().copies(); }
 
@@ -130,6 +138,9 @@ class Checks {
     return at == generations_.end() ? 0 : at->second;
   }
   void first_committed(const Entry& entry);
+  void changed(const Entry& entry, Membership membership);
+  [[nodiscard]] Bytes open_signed(const Entry& entry);  // its batch
+  [[nodiscard]] bool carried(const replica::Command& command, const replica::Succession& asked);
   void succeed(const replica::Command& command, const Entry& entry);
   void judge_cut(NodeId node, const std::vector<Write>& writes);
 
@@ -137,11 +148,16 @@ class Checks {
   Companion* companion_ = nullptr;
   Verdict verdict_;
   std::span<const Descriptor> later_;
+  std::string_view protocol_;                    // of the last generation
   std::deque<ProtocolJudge> judges_;             // by generation
   std::vector<Index> ends_;                      // of all generations but the last
   std::map<NodeId, std::uint64_t> generations_;  // that each node runs
   check::StateMachineSafety safety_;
   Admission admission_;
+  replica::Council council_;  // for its clock alone; the companions judge that by real time
+  std::map<NodeId, Bytes>
+      motions_;  // the last Succession that each voter of a Byzantine generation asked for
+  std::uint64_t signed_commands_ = 0;
   check::Durability durability_;
   check::DigestAgreement digests_;
   check::DigestAgreement sessions_;

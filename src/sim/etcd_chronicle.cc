@@ -6,6 +6,7 @@
 
 #include "api/proto/rpc.pb.h"
 #include "core/codec.h"
+#include "sim/agreed_tick.h"
 #include "sim/parse.h"
 
 namespace quorate::sim {
@@ -22,7 +23,8 @@ std::uint64_t hash_of(const Bytes& bytes) { return XXH3_64bits(bytes.data(), byt
 }  // namespace
 
 std::vector<EtcdChronicle::Expiry> EtcdChronicle::committed(const replica::Command& command, Index index,
-                                                            Moment now) {
+                                                            Moment now, std::optional<Duration> agreed) {
+  agreed_ = agreed;
   std::vector<Expiry> expired;
   if (command.body.empty()) return expired;
   std::string told = execute(command, now, expired);
@@ -75,7 +77,9 @@ std::string EtcdChronicle::execute(const replica::Command& command, Moment now,
       return {};
     }
     case etcd::Op::tick: {
-      const auto tick = codec::decode<etcd::Tick>(Bytes::copy(request));
+      const auto told = codec::decode<etcd::Tick>(Bytes::copy(request));
+      if (!told) return {};
+      const auto tick = agreed_ ? agreed_tick(*agreed_, last_tick_, ticks_) : *told;
       if (tick && tick->behind == ticks_) this->tick(*tick, now, expired);
       return {};
     }
@@ -90,7 +94,7 @@ void EtcdChronicle::tick(const etcd::Tick& tick, Moment now, std::vector<Expiry>
   last_tick_ = tick.now;
   ++ticks_;
   constexpr Duration close = etcd::longest_tick * 3 / 4;
-  if (!same || now - ticked_[1] > close) steady_since_ = now;
+  if (!same || tick.now.node.none() || now - ticked_[1] > close) steady_since_ = now;
   std::vector<std::pair<Duration, std::int64_t>> due;
   for (auto& [id, lease] : leases_) {
     if (++lease.ticks == 2) {

@@ -41,14 +41,15 @@ class EtcdChronicle {
     Moment since{};  // when its grant or last keep-alive was committed
   };
 
-  // Executes the command. Returns the leases that ended by time.
-  std::vector<Expiry> committed(const replica::Command& command, Index index, Moment now);
+  // Executes the command. Returns the leases that ended by time. `agreed`: as models::Place::agreed_time.
+  std::vector<Expiry> committed(const replica::Command& command, Index index, Moment now,
+                                std::optional<Duration> agreed = {});
 
   // The leases that must have ended by now, as far as can be told from when ticks were committed. A tick read
   // its clock after the one before it was committed, and before it was itself. So between the readings of two
   // ticks of one leader at least as much time passed as between the commit of the first of them and that of
   // the last one before the other; and it counts, unless a tick in between has waited for too long. Clocks
-  // are at most `drift_ppm` slow.
+  // are at most `drift_ppm` slow. An agreed clock loses a commit in each round, and makes no lease overdue.
   [[nodiscard]] std::vector<Expiry> overdue(std::int64_t drift_ppm) const;
 
   [[nodiscard]] std::int64_t revision() const { return static_cast<std::int64_t>(changes_.size()); }
@@ -103,6 +104,7 @@ class EtcdChronicle {
 
   std::vector<std::vector<Change>> changes_{1};
   std::int64_t compacted_ = 0;
+  std::optional<Duration> agreed_;  // of the command at hand
   Duration log_time_{};
   std::uint64_t ticks_ = 0;
   models::ClockReading last_tick_;

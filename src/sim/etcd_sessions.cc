@@ -335,7 +335,7 @@ void EtcdSessions::committed(const replica::Command& command, Index index) {
          fmt::format("at index {} lease {} of {} s {} {} ms after it was granted or kept alive", index.value,
                      lease.id, lease.ttl, what, (stage_->now - lease.since).count() / 1'000'000));
   };
-  for (const auto& expiry : chronicle_.committed(command, index, stage_->now)) {
+  for (const auto& expiry : chronicle_.committed(command, index, stage_->now, stage_->checks.agreed_time())) {
     const Duration lasted = stage_->now - expiry.since;
     if (lasted + lasted / 1'000'000 * drift < std::chrono::seconds(expiry.ttl)) told(expiry, "ended");
   }

@@ -14,6 +14,7 @@
 #include "sim/draw.h"
 #include "sim/newer_version.h"
 #include "sim/probe.h"
+#include "sim/seals.h"
 #include "sim/skeptic.h"
 
 namespace quorate::sim {
@@ -28,6 +29,7 @@ Node::Node(Stage& stage, std::uint32_t slot, NodeId id, Membership initial)
       slot_(slot),
       id_(id),
       initial_(std::move(initial)),
+      configured_(stage.options.protocol.name),
       rng_(stage.rng.fork()),
       sync_time_(stage.tuning.sync_time) {
   const auto drift = static_cast<std::uint64_t>(stage.tuning.drift_ppm);
@@ -125,7 +127,8 @@ bool Node::start() {
   config.incarnation = ++incarnation_;
   const Index logged = recovered.snapshot ? recovered.snapshot->index : Index();
   config.settings = settings;
-  config.protocol = stage_->options.protocol.name;
+  config.protocol = configured_;
+  config.signing = {std::make_shared<Seals>(0, std::vector{id_}), Bytes::literal("sim"), sponsors_};
   config.protocols = {watched(stage_->options.protocol)};
   for (const Descriptor& other : stage_->options.changes) config.protocols.push_back(watched(other));
   runs_newer_ = newer_;
@@ -142,13 +145,25 @@ bool Node::start() {
 
 // As it is made here: the checks see what it does.
 Descriptor Node::watched(Descriptor protocol) {
+  if (protocol.make_byzantine) {
+    // A newer release can add nothing to these messages: replicas drop padded ones.
+    protocol.make_byzantine = [this, make = protocol.make_byzantine, witness = protocol.witness](
+                                  const byzantine_log::Settings& settings, Recovered recovered) {
+      made_ = Made{recovered, settings.initial};
+      auto probe = std::make_unique<ProbeOf<byzantine_log::Event>>(
+          id_, make(settings, std::move(recovered)), settings, *witness, stage_->checks, stage_->reads);
+      probe_ = probe.get();
+      return std::unique_ptr<byzantine_log::Protocol>(std::move(probe));
+    };
+    return protocol;
+  }
   protocol.make = [this, make = protocol.make, witness = protocol.witness](
                       const replicated_log::Settings& settings, Recovered recovered) {
     made_ = Made{recovered, settings.initial};
     auto inner = make(settings, std::move(recovered));
     if (runs_newer_) inner = std::make_unique<NewerVersion>(std::move(inner));
-    auto probe =
-        std::make_unique<Probe>(id_, std::move(inner), settings, *witness, stage_->checks, stage_->reads);
+    auto probe = std::make_unique<ProbeOf<replicated_log::Event>>(id_, std::move(inner), settings, *witness,
+                                                                  stage_->checks, stage_->reads);
     probe_ = probe.get();
     return std::unique_ptr<replicated_log::Protocol>(std::move(probe));
   };
@@ -159,6 +174,7 @@ Descriptor Node::watched(Descriptor protocol) {
 void Node::judge_protocol() {
   const auto made = std::exchange(made_, std::nullopt);
   if (made) stage_->checks.runs(id_, replica_->generation().number, made->from, made->initial);
+  if (!made) probe_ = nullptr;  // it has no vote in a Byzantine generation
   earlier_tickets_ = submitted_;
 }
 
@@ -215,6 +231,7 @@ void Node::dispatch(Event&& event) {
   switch (event.kind) {
     case EventKind::deliver:
       stage_->reads.arrived(slot_of(NodeId(event.number)), slot_, event.stamp);
+      note_chunk(event.frame);
       replica_->receive(now, NodeId(event.number), event.frame);
       break;
     case EventKind::timer: fire(TimerId(event.number), event.stamp); break;
@@ -231,6 +248,15 @@ void Node::dispatch(Event&& event) {
   }
   settle();
   if (stage_->trace != nullptr) trace_step(event);
+}
+
+void Node::note_chunk(const Bytes& frame) {
+  if (frame.empty() || frame.data()[0] != snapshot_chunk || !stage_->options.byzantine()) return;
+  const auto decoded = codec::decode<replica::Frame>(frame);
+  if (!decoded) return;
+  const auto& chunk = std::get<replica::SnapshotChunk>(*decoded);
+  const bool announced = !replica_->byzantine() && chunk.generation == replica_->generation().number;
+  arriving_ = announced ? Index() : chunk.meta.index;
 }
 
 void Node::settle() {
@@ -289,6 +315,12 @@ void Node::operate(std::uint64_t operation) {
 }
 
 void Node::reconfigure(std::vector<Member> members, replica::Done done, std::vector<Member> base) {
+  const bool needs_votes = replica_->byzantine();
+  reconfigure_alone(members, std::move(done), base);
+  if (needs_votes) stage_->second(*this, [&](Node& other) { other.reconfigure_alone(members, {}, base); });
+}
+
+void Node::reconfigure_alone(std::vector<Member> members, replica::Done done, std::vector<Member> base) {
   const std::size_t number = stage_->checks.change_asked(members);
   auto answered = [stage = stage_, number, done = std::move(done)](replica::Outcome<Bytes> outcome) mutable {
     stage->checks.change_ended(number, outcome);
@@ -385,7 +417,7 @@ void Node::log_durable(Ticket upto) {
   syncing_ = submitted_ > upto;
   if (syncing_) begin_sync();
   Env now = env();
-  if (upto > earlier_tickets_) {
+  if (upto > earlier_tickets_ && probe_ != nullptr) {
     const Ticket own(upto.value - earlier_tickets_.value);
     stage_->checks.durable(id_, own);  // in front of what waits for it
     probe_->durable(now.now, own);
@@ -415,7 +447,18 @@ void Node::flush_engine(Index upto) {
   schedule(EventKind::flushed, stage_->tuning.flush_time, upto.value);
 }
 
-void Node::await_flush() { flush_due_ = nullptr; }
+// A received state is about to take the place of its own. A Byzantine protocol hears of that later, or never.
+void Node::await_flush() {
+  flush_due_ = nullptr;
+  stage_->checks.restores_soon(id_, arriving_);
+  stage_->checks.state_durable(id_, arriving_);
+}
+
+void Node::key_agreed(NodeId member, const std::string& key) {
+  if (key != key_of(member))
+    stage_->checks.fail(
+        "keys", fmt::format("node {} takes \"{}\" for the key of node {}", id_.value, key, member.value));
+}
 
 void Node::halt(const std::string& reason) {
   if (!halted_) halted_ = reason;

@@ -27,6 +27,12 @@ class Node final : public replica::Host {
   Node(Stage& stage, std::uint32_t slot, NodeId id, Membership initial);
   ~Node() override;
 
+  // Before its first start: it joins a keyspace that runs this protocol, and knows these members.
+  void invite(std::string protocol, std::vector<NodeId> sponsors) {
+    configured_ = std::move(protocol);
+    sponsors_ = std::move(sponsors);
+  }
+
   // Starts a process; false if the log or the state refuse, for refusal(). Finding less than was durable
   // fails the run, unless the disk did what no log can see (lies.h): then it is a silent_loss().
   bool start();
@@ -77,8 +83,10 @@ class Node final : public replica::Host {
   void operate(std::uint64_t operation);  // a client's operation arrives
   void gather();                          // commands were handed in: pump soon
   void settle();                          // after anything was asked of the replica
-  // Asks for a change of members, and has judged what comes of it.
+  // Asks for a change of members, and has judged what comes of it. Where members may lie, others are asked
+  // for the same.
   void reconfigure(std::vector<Member> members, replica::Done done = {}, std::vector<Member> base = {});
+  void reconfigure_alone(std::vector<Member> members, replica::Done done, std::vector<Member> base);
   void must_know_as_removed(const std::vector<NodeId>& former);  // at the end: all is applied
 
   void send(NodeId to, Bytes frame) override;
@@ -92,6 +100,8 @@ class Node final : public replica::Host {
   void leader_changed(NodeId leader, Epoch epoch) override;
   void membership_changed(const Membership& membership) override;
   void generation_changed(const replica::Generation& generation) override;
+  [[nodiscard]] std::string key_of(NodeId member) const override { return "key " + to_string(member); }
+  void key_agreed(NodeId member, const std::string& key) override;
 
  private:
   struct Timer {
@@ -109,6 +119,7 @@ class Node final : public replica::Host {
   void read_log_again();
   [[nodiscard]] Descriptor watched(Descriptor protocol);
   void judge_protocol();
+  void note_chunk(const Bytes& frame);
   void dispatch(Event&& event);
   void judge_removed();
   void fire(TimerId id, std::uint64_t stamp);
@@ -128,6 +139,8 @@ class Node final : public replica::Host {
   std::uint32_t slot_;
   NodeId id_;
   Membership initial_;
+  std::string configured_;  // its protocol
+  std::vector<NodeId> sponsors_;
   Rng rng_;
   Clock clock_;
   storage::MemoryDisk disk_;
@@ -149,12 +162,13 @@ class Node final : public replica::Host {
   std::uint64_t process_ = 0;  // stamp of its events
   std::unique_ptr<storage::Wal> log_;
   std::unique_ptr<replica::Replica> replica_;
-  Probe* probe_ = nullptr;  // around its protocol
+  Probe* probe_ = nullptr;  // around its protocol, if it runs one
   struct Made {             // a protocol that the checks do not know of yet
     Recovered from;
     Membership initial;
   };
   std::optional<Made> made_;
+  Index arriving_;          // the state whose chunk came last, if no protocol announces it
   Ticket earlier_tickets_;  // the last of earlier generations: each protocol counts its own from 1
   std::vector<Timer> timers_;
   Ticket submitted_;

@@ -49,7 +49,8 @@ void Node::read_log_again() {
 // The log is damaged: the node goes on without its entries, if all its records are there. With `members`,
 // those that the log tells of, it is the state that is lost.
 bool Node::begin_log_anew(const Membership* members) {
-  if (stage_->options.protocol.rejoin == nullptr) return false;
+  const Descriptor& first = stage_->options.protocol;
+  if (first.rejoin == nullptr && !first.make_byzantine) return false;  // behind that one a later one may
   Lies& lies = disk_faults_.lies();
   if (members == nullptr ? !lies.log_damaged() : !lies.state_lost())
     stage_->checks.fail("recovery",
@@ -69,9 +70,9 @@ bool Node::begin_log_anew(const Membership* members) {
                   (lacking && lies.may_save_without(shadow_.newest_sync(), *lacking)));
     return false;
   }
-  std::vector<Descriptor> how{stage_->options.protocol};
+  std::vector<Descriptor> how{first};
   std::ranges::copy(stage_->options.changes, std::back_inserter(how));
-  const std::string_view name = how.front().name;
+  const std::string_view name = configured_;
   auto writes = members == nullptr
                     ? replica::Replica::rejoin(home_, id_, records, how, name)
                     : replica::Replica::rejoin_without_state(id_, records, *members, how, name);

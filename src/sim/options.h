@@ -1,6 +1,7 @@
 // What a run is made of. Together with the seed it decides everything that happens.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -51,6 +52,11 @@ struct Options {
 
   [[nodiscard]] const Witness& witness() const { return *protocol.witness; }
   [[nodiscard]] check::QuorumRule quorums() const { return {protocol.write_quorum}; }
+  [[nodiscard]] bool byzantine() const {  // a generation of the run may be
+    return protocol.make_byzantine || std::ranges::any_of(changes, [](const Descriptor& each) {
+             return each.make_byzantine != nullptr;
+           });
+  }
   [[nodiscard]] bool leaders() const { return changes.empty() && witness().nature().epochs; }
   [[nodiscard]] bool copies_logs() const {
     return changes.empty() && witness().nature().order == witness::Order::log;
@@ -78,8 +84,9 @@ struct Result {
   std::uint64_t unknown = 0;
   std::uint64_t owed_under_faults = 0;  // requests that had to be answered while a member was harmed
   std::uint64_t epochs = 0;
-  std::uint64_t successions = 0;  // changes of protocol that took place
-  std::uint64_t rejoined = 0;     // logs that were damaged and given up for what others had
+  std::uint64_t successions = 0;      // changes of protocol that took place
+  std::uint64_t signed_commands = 0;  // of clients, that took effect under a Byzantine protocol
+  std::uint64_t rejoined = 0;         // logs that were damaged and given up for what others had
   // Nodes whose newest acknowledged writes their disk lost, which no log can see: they took no further part.
   std::uint64_t silent_losses = 0;
   // With Options::damaged_majority:

@@ -6,20 +6,33 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
+#include "core/byzantine_log.h"
 #include "core/replicated_log.h"
 #include "sim/checks.h"
 #include "sim/read_judge.h"
 
 namespace quorate::sim {
 
-class Probe final : public replicated_log::Protocol {
+class Probe {
  public:
-  Probe(NodeId node, std::unique_ptr<replicated_log::Protocol> inner,
-        const replicated_log::Settings& settings, const Witness& witness, Checks& checks,
-        const ReadJudge& reads)
+  virtual ~Probe() = default;
+  // The replica is about to hear that its writes up to this one are durable: what waited for them counts by
+  // now, be it that a client is answered by it at once.
+  virtual void durable(Instant now, Ticket upto) = 0;
+};
+
+// `Told` is the Event of replicated_log or of byzantine_log. They differ in what is committed, and in states.
+template <class Told>
+class ProbeOf final : public Driver<replicated_log::Request, Told>, public Probe {
+ public:
+  using Inner = Driver<replicated_log::Request, Told>;
+
+  ProbeOf(NodeId node, std::unique_ptr<Inner> inner, const replicated_log::Settings& settings,
+          const Witness& witness, Checks& checks, const ReadJudge& reads)
       : node_(node),
         inner_(std::move(inner)),
         settings_(settings),
@@ -33,7 +46,7 @@ class Probe final : public replicated_log::Protocol {
     now_ = env.now;
     look();
   }
-  void step(Env& env, In&& input) override {
+  void step(Env& env, typename Inner::In&& input) override {
     now_ = env.now;
     if (const auto* persisted = std::get_if<Persisted>(&input)) {
       release(persisted->upto);
@@ -42,15 +55,15 @@ class Probe final : public replicated_log::Protocol {
         asked_by(receive->from, *read);
     } else if (const auto* ask = std::get_if<Ask<replicated_log::Request>>(&input)) {
       if (const auto* read = std::get_if<replicated_log::ReadBarrier>(&ask->request)) asked(*read);
-      if (const auto* state = std::get_if<replicated_log::SnapshotReceived>(&ask->request))
+      // Where members may lie the host fetches states itself, and tells the checks.
+      if (const auto* state = std::get_if<replicated_log::SnapshotReceived>(&ask->request);
+          state && !byzantine)
         checks_->state_durable(node_, state->meta.index);
     }
     inner_->step(env, std::move(input));
     look();
   }
-  // The replica is about to hear that its writes up to this one are durable: what waited for them counts by
-  // now, be it that a client is answered by it at once.
-  void durable(Instant now, Ticket upto) {
+  void durable(Instant now, Ticket upto) override {
     now_ = now;
     release(upto);
   }
@@ -63,6 +76,9 @@ class Probe final : public replicated_log::Protocol {
   [[nodiscard]] Epoch known_epoch() const override { return inner_->known_epoch(); }
 
  private:
+  static constexpr bool byzantine = std::is_same_v<Told, byzantine_log::Event>;
+  using Committed = std::conditional_t<byzantine, byzantine_log::Committed, replicated_log::Committed>;
+
   void look() {
     stepped_ = true;
     inner_->take_into(fresh_);
@@ -72,7 +88,7 @@ class Probe final : public replicated_log::Protocol {
       } else if (const auto* send = std::get_if<Send<Bytes>>(&effect)) {
         if (const auto read = witness_->read(send->message))
           read->answered ? answers(send->to, *read) : asks(*read);
-      } else if (const auto* emit = std::get_if<Emit<replicated_log::Event>>(&effect)) {
+      } else if (const auto* emit = std::get_if<Emit<Told>>(&effect)) {
         if (const auto* restore = std::get_if<replicated_log::Restore>(&emit->event))
           checks_->restores_soon(node_, restore->meta.index);
         if (emit->after > durable_) {
@@ -82,7 +98,7 @@ class Probe final : public replicated_log::Protocol {
         }
       }
     }
-    move_effects(fresh_, effects_);
+    move_effects(fresh_, this->effects_);
   }
 
   void release(Ticket upto) {
@@ -98,8 +114,8 @@ class Probe final : public replicated_log::Protocol {
     }
   }
 
-  void tell(const replicated_log::Event& event) {
-    if (const auto* committed = std::get_if<replicated_log::Committed>(&event)) {
+  void tell(const Told& event) {
+    if (const auto* committed = std::get_if<Committed>(&event)) {
       checks_->committed(node_, committed->entries);
     } else if (const auto* leader = std::get_if<replicated_log::LeaderChanged>(&event)) {
       leads_ = leader->leader == node_ ? leader->epoch : Epoch();
@@ -132,7 +148,8 @@ class Probe final : public replicated_log::Protocol {
     asked_.erase(at);
   }
   void judge(const ReadJudge::Asked& asked, Index index) {
-    const bool leads = !asked.leads.none() && asked.leads == leads_;
+    // Where members may lie, leading gives no right to answer: each read is ordered.
+    const bool leads = !byzantine && !asked.leads.none() && asked.leads == leads_;
     const ProtocolJudge& protocol = checks_->judge_of(node_);
     const Membership* members = protocol.members_at(node_);
     const auto by = [&](const Membership& counted) {
@@ -172,7 +189,7 @@ class Probe final : public replicated_log::Protocol {
   }
 
   NodeId node_;
-  std::unique_ptr<replicated_log::Protocol> inner_;
+  std::unique_ptr<Inner> inner_;
   replicated_log::Settings settings_;
   Membership members_;                // as it tells
   std::optional<Membership> coming_;  // in force before that is told: its entry must be executed first
@@ -183,10 +200,10 @@ class Probe final : public replicated_log::Protocol {
   Epoch leads_;  // none while another does
   std::vector<ReadJudge::Asked> asked_;
   std::map<NodeId, std::vector<ReadJudge::Asked>> of_others_;
-  std::vector<Effect<Bytes, replicated_log::Event>> fresh_;
+  std::vector<Effect<Bytes, Told>> fresh_;
   mutable bool stepped_ = false;  // since the invariants were looked at
   Ticket durable_;
-  std::deque<Emit<replicated_log::Event>> gated_;
+  std::deque<Emit<Told>> gated_;
 };
 
 }  // namespace quorate::sim

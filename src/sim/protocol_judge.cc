@@ -31,6 +31,10 @@ check::Standing ProtocolJudge::standing_in(std::span<const Write> writes) const 
 }
 
 void ProtocolJudge::started(NodeId node, const Recovered& recovered, const Membership& initial) {
+  if (byzantine()) {
+    return certificates_.started(node, writes_of(recovered.records),
+                                 recovered.snapshot ? recovered.snapshot->membership : initial);
+  }
   if (!copied()) return acceptors_.started(node, recovered, initial);
   take("log matching", logs_.recovered(node, recovered));
   copies_.of(node).recovered(recovered, initial, standing_in(writes_of(recovered.records)));
@@ -43,6 +47,7 @@ void ProtocolJudge::damaged(NodeId node, const std::map<RecordKey, Bytes>& recor
 }
 
 void ProtocolJudge::wrote(NodeId node, Ticket ticket, const std::vector<Write>& writes) {
+  if (byzantine()) return certificates_.wrote(node, ticket, writes);
   if (!copied()) return take(acceptors_.wrote(node, ticket, writes));
   for (const Write& write : writes) take("log matching", logs_.written(node, write));
   const auto standing = standing_in(writes);
@@ -70,6 +75,7 @@ void ProtocolJudge::judge_changes(NodeId node, const std::vector<Write>& writes)
 }
 
 void ProtocolJudge::sends(NodeId node, NodeId to, const Bytes& message) {
+  if (byzantine()) return certificates_.sends(node, message);
   if (!copied()) return take(acceptors_.sends(node, message));
   pledges_.clear();
   witness_->told(message, pledges_);
@@ -112,6 +118,7 @@ void ProtocolJudge::handed_over(NodeId to, Epoch epoch) {
 }
 
 void ProtocolJudge::durable(NodeId node, Ticket upto) {
+  if (byzantine()) return certificates_.durable(node, upto);
   if (!copied()) return acceptors_.durable(node, upto);
   copies_.of(node).durable(upto);
   copies_.regain(node);
@@ -131,6 +138,8 @@ void ProtocolJudge::committed(NodeId node, const std::vector<Entry>& entries) {
     committed_ = entry.index;
     if (copied()) {
       commitment_.committed(entry, copies_.of(node).epoch());
+    } else if (byzantine()) {
+      certificates_.committed(entry);
     } else {
       take(acceptors_.committed(entry));
     }

@@ -18,6 +18,7 @@
 #include "core/entry.h"
 #include "core/witness.h"
 #include "sim/acceptor_judge.h"
+#include "sim/certificate_judge.h"
 #include "sim/verdict.h"
 
 namespace quorate::sim {
@@ -31,7 +32,8 @@ class ProtocolJudge {
         verdict_(&verdict),
         committed_(begins),
         logs_(begins),
-        acceptors_(*witness_, rule_) {}
+        acceptors_(*witness_, rule_),
+        certificates_(*witness_, verdict) {}
   ProtocolJudge(const ProtocolJudge&) = delete;
   ProtocolJudge& operator=(const ProtocolJudge&) = delete;
 
@@ -49,6 +51,7 @@ class ProtocolJudge {
 
   [[nodiscard]] const Witness& witness() const { return *witness_; }
   [[nodiscard]] bool copied() const { return witness_->nature().order == witness::Order::log; }
+  [[nodiscard]] bool byzantine() const { return witness_->nature().order == witness::Order::certificates; }
   [[nodiscard]] check::QuorumRule rule() const { return rule_; }
   [[nodiscard]] Index last_committed() const { return committed_; }  // void or not
   // By which a node counts quorums, where that is told by its log.
@@ -83,6 +86,7 @@ class ProtocolJudge {
   check::Commitment commitment_{copies_};
   check::VoteQuorum votes_;
   AcceptorJudge acceptors_;
+  CertificateJudge certificates_;
   Epoch latest_epoch_;
   std::map<Epoch, NodeId> leaders_;
   witness::Pledges pledges_;  // of the message that is looked at

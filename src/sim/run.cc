@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "registry/registry.h"
 #include "sim/crash_points.h"
 #include "sim/trace.h"
 #include "sim/workload_model.h"
@@ -150,6 +151,11 @@ std::string reproduce(const Options& options, std::uint64_t seed) {
   if (options.pairs) line += " --pairs";
   if (options.lease_reads) line += " --leases";
   if (!options.changes.empty()) line += " --changes";
+  if (!options.changes.empty() && options.changes.size() != registry::served().size()) {
+    std::vector<std::string_view> names;
+    for (const Descriptor& each : options.changes) names.push_back(each.name);
+    line += fmt::format(" --among {}", fmt::join(names, ","));
+  }
   if (options.lasting) line += " --lasting";
   if (options.behind) line += " --behind";
   if (options.damaged_majority) line += " --damaged-majority";

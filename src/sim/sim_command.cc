@@ -117,6 +117,8 @@ class Sweep {
           spread(pauses_), most_leaders_);
     fmt::print("{}\n", coverage_.at_once());
     fmt::print("requests that had to be answered while a member was harmed: {}\n", owed_);
+    if (arguments_->options.byzantine())
+      fmt::print("clients' commands took effect under a Byzantine protocol in {} seeds\n", signed_);
     if (arguments_->options.damaged_majority)
       fmt::print("without a whole quorum at the end, and waiting: {} seeds; {} nodes refused to start\n",
                  waiting_, refused_);
@@ -141,6 +143,7 @@ class Sweep {
     rejoined_ += result.rejoined;
     silent_losses_ += result.silent_losses;
     refused_ += result.refused;
+    signed_ += result.signed_commands != 0 ? 1U : 0U;
     waiting_ += result.waits ? 1U : 0U;
     result.ok ? ++passed_ : ++failed_;
     if (result.ok && !result.waits) {
@@ -205,6 +208,7 @@ class Sweep {
   std::uint64_t silent_losses_ = 0;
   std::uint64_t refused_ = 0;
   std::uint64_t waiting_ = 0;
+  std::uint64_t signed_ = 0;
   std::vector<Duration> recoveries_;  // of the runs that passed
   std::vector<Duration> commits_;
   std::vector<Duration> pauses_;  // of partial partitions that lasted
@@ -342,8 +346,18 @@ std::expected<void, std::string> choose_protocols(Arguments& a) {
   a.options.protocol = *protocol;
   a.options.protocol_options = a.own_options;
   if (!a.changes) return {};
-  for (const Descriptor& next : registry::all())
-    a.options.changes.push_back(next.name == protocol->name ? *protocol : next);
+  if (protocol->make_byzantine && a.options.damaged_majority)
+    return std::unexpected("--damaged-majority wants a protocol whose members do not lie");
+  for (const std::string& name : a.among) {
+    if (const auto known = registry::find(name); !known) return std::unexpected(known.error());
+  }
+  for (const Descriptor& next : registry::served()) {
+    if (next.name == protocol->name) {
+      a.options.changes.push_back(*protocol);
+    } else if (a.among.empty() || std::ranges::find(a.among, next.name) != a.among.end()) {
+      a.options.changes.push_back(next);
+    }
+  }
   return {};
 }
 
@@ -384,7 +398,9 @@ int sim_main(std::vector<std::string> arguments, const Dress& dress) {
     return 0;
   }
   if (!parse_range(a.seeds, a)) return usage("--seeds wants one number or a range, as in 17 or 1..1000");
-  if (const Standalone* alone = registry::find_standalone(a.protocol)) return arena::command(*alone, a);
+  const bool whole_nodes = a.changes && registry::find(a.protocol);  // a Byzantine protocol runs either way
+  if (const Standalone* alone = registry::find_standalone(a.protocol); alone && !whole_nodes)
+    return arena::command(*alone, a);
   if (const auto chosen = choose_protocols(a); !chosen) return usage(chosen.error());
   if (a.options.nodes > 9) return usage("a log has at most nine nodes here: --nodes 9");
   if (!make_workload_model(a.options.model))

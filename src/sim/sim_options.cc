@@ -45,6 +45,9 @@ void define_runs(CLI::App& app, Arguments& a) {
       ->capture_default_str();
   runs.value("--option", a.own_options, "NAME=VALUE", "a setting of the protocol; may be repeated");
   runs.flag("--changes", a.changes, "change the protocol back and forth during each run");
+  runs.value("--among", a.among, "NAME,...", "with --changes: only these protocols, and the first")
+      ->delimiter(',')
+      ->needs("--changes");
   runs.value("--model", a.options.model, "NAME", "the state machine: register, etcd or znode")
       ->capture_default_str();
   runs.value("--seeds", a.seeds, "A..B", "a range, or one")->capture_default_str();

@@ -20,6 +20,7 @@ struct Arguments {
   Options options;
   std::string protocol = "raft";
   bool changes = false;
+  std::vector<std::string> among;  // the protocols of the changes; empty: all
   std::string seeds = "1..1000";
   std::string faults = "all";
   std::string together;

@@ -61,6 +61,8 @@ struct Stage {
   std::function<void(Node&, std::uint64_t number, bool run)> operation;
   // A node sends another a chunk of a snapshot.
   std::function<void(std::uint32_t from, std::uint32_t to)> chunk_sent;
+  // A change was asked of this node, and members may lie: the operator asks f other voters for the same.
+  std::function<void(Node& asked, const std::function<void(Node&)>& ask)> second;
   Coverage coverage;
   Ambushes* ambushes = nullptr;
   Skeptic* skeptic = nullptr;

@@ -14,7 +14,7 @@ using Survival = storage::MemoryDisk::Survival;
 }  // namespace
 
 World::World(const Options& options, const WorkloadModel& model, std::uint64_t seed, Trace* trace)
-    : options_(options),
+    : options_(draw_protocols(options, seed)),
       stage_(options_, Rng(seed), model),
       seed_(seed),
       ambushes_(stage_, *this),
@@ -25,7 +25,9 @@ World::World(const Options& options, const WorkloadModel& model, std::uint64_t s
   stage_.chunk_sent = [this](std::uint32_t from, std::uint32_t to) { cut_snapshots(from, to); };
   stage_.skeptic = &skeptic_;
   stage_.patience.watch(nodes_);
+  stage_.second = [this](Node& asked, const std::function<void(Node&)>& ask) { second(asked, ask); };
   tune();
+  confine_byzantine();
   plan();
   found_cluster();
 }
@@ -123,10 +125,11 @@ void World::plan() {
       together.empty() ? plan_faults(rng, faults, length_) : plan_together(rng, faults, together, length_);
   if (Rng damage(seed_ ^ 0x4d41'4a4f); options_.damaged_majority) add_damage(damage, faults, length_, plan_);
   if (!options_.changes.empty()) {
-    for (std::uint64_t left = rng.between(1, 4); left != 0; --left) {
+    for (std::uint64_t left = rng.between(1, 4) + (options_.byzantine() ? 2 : 0); left != 0; --left) {
       const Moment at = rng.between(Moment(0), length_);
       plan_.push_back({FaultKind::transfer, at, at, rng.unit(), rng.next(), false});
     }
+    if (options_.byzantine() && together.empty()) aim_at_changes(faults);
     std::ranges::stable_sort(plan_, {}, &Fault::from);
   }
   active_.resize(plan_.size());
@@ -148,17 +151,20 @@ void World::found_cluster() {
   Rng rng = stage_.rng.fork();
   // Even ones too: with one more and one less the quorums of four have no server in common.
   static constexpr std::uint32_t sizes[] = {3, 3, 5, 5, 4, 4, 2, 1};
-  const std::uint32_t drawn = sizes[rng.below(std::size(sizes))];
+  static constexpr std::uint32_t byzantine_sizes[] = {4, 4, 4, 4, 4, 5, 5, 7, 3, 2, 1};  // below 4, f is 0
+  const std::uint32_t drawn = options_.byzantine() ? byzantine_sizes[rng.below(std::size(byzantine_sizes))]
+                                                   : sizes[rng.below(std::size(sizes))];
   // Most faults want a quorum that outlives one node.
   const bool together = options_.pairs || !options_.together.empty();
   const std::uint32_t count = options_.nodes != 0 ? options_.nodes : together ? std::max(drawn, 3U) : drawn;
   for (std::uint32_t i = 1; i <= count; ++i) initial_.members.push_back({NodeId(i), Role::voter, {}});
   // The same few nodes suffer all the damage of a run: a quorum keeps intact copies.
-  for (std::size_t left = options_.quorums().spare(count); left != 0; --left) {
+  for (std::size_t left = spare(count); left != 0; --left) {
     victims_ |= 1U << rng.below(count);
   }
   if (options_.damaged_majority) draw_victims(count);
   stage_.checks.founded(initial_);
+  lineups_.push_back(initial_.members);
   for (std::uint32_t i = 0; i < count; ++i) {
     nodes_.push_back(std::make_unique<Node>(stage_, i, NodeId(i + 1), initial_));
   }
@@ -208,6 +214,7 @@ Result World::run() {
   result.owed_under_faults = clients_->owed_under_faults();
   result.epochs = stage_.checks.epochs();
   result.successions = stage_.checks.generation();
+  result.signed_commands = stage_.checks.signed_commands();
   result.rejoined = stage_.rejoined;
   result.silent_losses = stage_.silent_losses;
   result.waits = waits_;

@@ -60,6 +60,16 @@ class World final : private Powers {
   void all_wait();
   void stands_still(const char* property, std::string what);
 
+  // Byzantine generations: world_byzantine.cc.
+  [[nodiscard]] static Options draw_protocols(Options options, std::uint64_t seed);
+  void confine_byzantine();
+  void aim_at_changes(FaultSet allowed);
+  [[nodiscard]] std::size_t spare(std::size_t voters) const;  // so many may be lost for good
+  [[nodiscard]] bool keeps_witnesses(const std::vector<Member>& members) const;
+  void second(Node& asked, const std::function<void(Node&)>& ask);
+  [[nodiscard]] bool byzantine_now() const { return stage_.checks.last_judge().byzantine(); }
+  void allow_for_time_outs();
+
   // Trials: world_trial.cc.
   struct Trial {
     enum class Kind : std::uint8_t { rejoin, stall, lonely, hand_over, behind, change, parted } kind{};
@@ -114,11 +124,12 @@ class World final : private Powers {
   // Operators.
   void change_membership(std::uint32_t number, Rng& rng);
   void change_protocol(std::uint32_t number, Rng& rng);
+  const Descriptor& draw_protocol(Rng& rng) const;
   void transfer_leadership(std::uint32_t number, Rng& rng);
   std::optional<std::vector<Member>> draw_members(Rng& rng);
   std::optional<std::vector<Member>> draw_change(Rng& rng);
   std::optional<std::vector<Member>> draw_move(Rng& rng, std::vector<Member> members);
-  [[nodiscard]] bool bearable(const std::vector<Member>& members) const;
+  [[nodiscard]] bool bearable(const std::vector<Member>& members);
   Node* add_node();
 
   // Powers.
@@ -167,6 +178,8 @@ class World final : private Powers {
   std::uint32_t victims_ = 0;                  // bit set of the slots whose disks may be damaged
   std::uint32_t written_off_ = 0;              // of nodes that will not come back
   std::optional<std::vector<Member>> wanted_;  // the members that were last asked for
+  std::vector<std::vector<Member>> lineups_;   // all that were founded or asked for
+  Duration byzantine_slack_{};                 // that recovery has beyond its bounds
   std::vector<std::uint32_t> snapshot_cuts_;   // faults that wait for a snapshot's chunk
   Moment length_{};
   Phase phase_ = Phase::faults;

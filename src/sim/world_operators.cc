@@ -40,13 +40,13 @@ void World::replace(std::uint32_t number) {
   stage_.queue.push(stage_.now + 200ms, {EventKind::again, nobody, 0, number, {}});
 }
 
-// An empty node becomes a learner, so that somebody needs a snapshot.
+// An empty node becomes a learner, or a voter where there are none, so that somebody needs a snapshot.
 void World::join(std::uint32_t number) {
   const Node* fresh = active_[number].fresh;
   std::vector<Member> members = membership().members;
   if (phase_ != Phase::faults || fresh == nullptr) return;
   if (std::ranges::find(members, fresh->id(), &Member::id) != members.end()) return;
-  members.push_back({fresh->id(), Role::learner, {}});
+  members.push_back({fresh->id(), byzantine_now() ? Role::voter : Role::learner, {}});
   ask_for(std::move(members));
   stage_.queue.push(stage_.now + 200ms, {EventKind::again, nobody, 0, number, {}});
 }
@@ -59,7 +59,7 @@ void World::ask_for(std::vector<Member> members) {
 }
 
 // True if the nodes whose disks may be damaged are few enough, where they must be.
-bool World::bearable(const std::vector<Member>& members) const {
+bool World::bearable(const std::vector<Member>& members) {
   std::uint32_t voters = 0;
   std::uint32_t bad = 0;
   for (const Member& member : members) {
@@ -67,13 +67,19 @@ bool World::bearable(const std::vector<Member>& members) const {
     ++voters;
     if (is_victim(*nodes_.at(member.id.value - 1))) ++bad;
   }
-  return voters != 0 && (options_.damaged_majority || bad <= options_.quorums().spare(voters));
+  if (voters == 0 || (!options_.damaged_majority && bad > spare(voters))) return false;
+  if (!options_.byzantine()) return true;
+  if (!keeps_witnesses(members)) return false;
+  lineups_.push_back(members);
+  return true;
 }
 
 Node* World::add_node() {
   if (nodes_.size() == most_nodes) return nullptr;
   const auto slot = static_cast<std::uint32_t>(nodes_.size());
   nodes_.push_back(std::make_unique<Node>(stage_, slot, NodeId(slot + 1), Membership{}));
+  if (byzantine_now() || options_.protocol.make_byzantine)
+    nodes_.back()->invite(std::string(stage_.checks.protocol()), membership().voters());
   start_node(*nodes_.back());
   return nodes_.back().get();
 }
@@ -112,7 +118,8 @@ std::optional<std::vector<Member>> World::draw_change(Rng& rng) {
     if (choice < 4 && members.size() < 7) {
       Node* fresh = add_node();
       if (fresh != nullptr)
-        members.push_back({fresh->id(), rng.chance(0.6) ? Role::voter : Role::learner, {}});
+        members.push_back(
+            {fresh->id(), rng.chance(options_.byzantine() ? 0.9 : 0.6) ? Role::voter : Role::learner, {}});
     } else if (choice < 7 && members.size() > 1) {
       members.erase(members.begin() + static_cast<std::ptrdiff_t>(rng.below(members.size())));
     } else if (choice < 9 && !members.empty()) {
@@ -144,25 +151,44 @@ void World::change_membership(std::uint32_t number, Rng& rng) {
       std::move(base));
 }
 
+// The Byzantine ones are few, and get a second chance.
+const Descriptor& World::draw_protocol(Rng& rng) const {
+  const auto draw = [&]() -> const Descriptor& {
+    return options_.changes[rng.below(options_.changes.size())];
+  };
+  const Descriptor& first = draw();
+  return first.make_byzantine || !options_.byzantine() ? first : draw();
+}
+
 // Mostly where it leads, or by two at once.
 void World::change_protocol(std::uint32_t number, Rng& rng) {
   took_effect(number);
   auto under_way = std::make_shared<int>(rng.chance(0.3) ? 2 : 1);
   for (int left = *under_way; left != 0; --left) {
     Node* node = any_node(rng, true);
-    const Descriptor& next = options_.changes[rng.below(options_.changes.size())];
+    const Descriptor& next = draw_protocol(rng);
     if (node == nullptr || node->paused()) {
       --*under_way;
       continue;
     }
-    Env env = node->env();
-    const std::size_t request = stage_.checks.succession_asked(node->id(), std::string(next.name));
-    auto answered = [this, number, request, under_way](const replica::Outcome<replica::Generation>& outcome) {
-      stage_.checks.succession_ended(request, outcome);
-      if (--*under_way == 0) stage_.coverage.ended(number);
+    const auto ask = [&](Node& at) {
+      Env env = at.env();
+      const std::size_t request = stage_.checks.succession_asked(at.id(), std::string(next.name));
+      auto answered = [this, number, request,
+                       under_way](const replica::Outcome<replica::Generation>& outcome) {
+        stage_.checks.succession_ended(request, outcome);
+        if (--*under_way == 0) stage_.coverage.ended(number);
+      };
+      at.replica().change_protocol(env, std::string(next.name), std::move(answered));
+      at.settle();
     };
-    node->replica().change_protocol(env, std::string(next.name), std::move(answered));
-    node->settle();
+    if (node->replica().byzantine()) {
+      second(*node, [&](Node& other) {
+        ++*under_way;
+        ask(other);
+      });
+    }
+    ask(*node);
   }
   if (*under_way == 0) stage_.coverage.ended(number);
 }

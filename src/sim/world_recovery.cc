@@ -64,10 +64,11 @@ void World::check_progress() {
     judge_waiting();
   } else if (phase_ == Phase::recovery) {
     waiting_.reset();
+    allow_for_time_outs();
     const Duration since = stage_.now - healed_at_;
     const bool committed = stage_.checks.last_committed() != committed_before_;
     if (committed && committed_at_ == healed_at_) committed_at_ = stage_.now;
-    if (!committed && since > options_.commit_bound)
+    if (!committed && since > options_.commit_bound + byzantine_slack_)
       return stands_still(
           "liveness", fmt::format("{} ms after healing nothing was committed", since.count() / 1'000'000));
     const auto all = members();
@@ -79,7 +80,7 @@ void World::check_progress() {
     }
     if (served && clients_->spent()) {
       after_recovery();
-    } else if (recovered_at_ == healed_at_ && since > recovery_bound()) {
+    } else if (recovered_at_ == healed_at_ && since > recovery_bound() + byzantine_slack_) {
       return stands_still("liveness", fmt::format("{} ms after healing: {}", since.count() / 1'000'000,
                                                   clients_->unmet(all)));
     } else if (since > workload_bound) {

@@ -82,9 +82,12 @@ void World::continue_trial() {
 // False if this is no cluster in which anything must follow: it must bear the loss of one voter.
 bool World::start_trial() {
   // The protocol may have changed since the trial was drawn.
-  const auto may_lie = [](Node* node) { return node->up() && node->replica().byzantine(); };
   const bool of_leaders = trial_.kind != Trial::Kind::change && trial_.kind != Trial::Kind::parted;
-  if (std::ranges::any_of(members(), may_lie) || (of_leaders && !leaders())) return false;
+  if (of_leaders && !leaders()) return false;
+  // A Byzantine protocol needs n - f voters that all hear each other, before and after a change.
+  if (byzantine_now() &&
+      (trial_.kind != Trial::Kind::change || members().size() != membership().members.size()))
+    return false;
   if (trial_.kind == Trial::Kind::change) {
     start_changes();
     return true;
@@ -222,7 +225,9 @@ void World::continue_changes() {
   } else {
     // A voter may be refused where another one is gone.
     const bool whole = this->members().size() == members.size();
-    members.push_back({trial_.node->id(), whole && rng_.chance(0.5) ? Role::voter : Role::learner, {}});
+    members.push_back({trial_.node->id(),
+                       whole && (byzantine_now() || rng_.chance(0.5)) ? Role::voter : Role::learner,
+                       {}});
   }
   const auto all = this->members();
   Node* at = all[rng_.below(all.size())];

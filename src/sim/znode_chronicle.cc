@@ -6,6 +6,7 @@
 #include <xxhash.h>
 
 #include "core/codec.h"
+#include "sim/agreed_tick.h"
 #include "sim/znode_workload.h"
 
 namespace quorate::sim {
@@ -23,9 +24,15 @@ ZnodeChronicle::ZnodeChronicle() {
   record_changes();
 }
 
-std::vector<ZnodeChronicle::Ending> ZnodeChronicle::committed(const replica::Command& command, Moment now) {
-  const auto decoded = codec::decode<znode::Command>(command.body);
+std::vector<ZnodeChronicle::Ending> ZnodeChronicle::committed(const replica::Command& command, Moment now,
+                                                              std::optional<Duration> agreed) {
+  auto decoded = codec::decode<znode::Command>(command.body);
   if (!decoded) return {};
+  if (agreed && std::holds_alternative<znode::Tick>(*decoded)) {
+    const auto counts = agreed_tick(*agreed, last_tick_, model_.ticks);
+    if (!counts) return {};
+    *decoded = *counts;
+  }
   const std::uint64_t ticks = model_.ticks;
   std::vector<std::int64_t> ended;
   const znode::Answer answer = model_.execute(*decoded, &ended);
@@ -55,7 +62,7 @@ void ZnodeChronicle::tick(const znode::Tick& tick, Moment now) {
   const bool same = tick.now.node == last_tick_.node && tick.now.incarnation == last_tick_.incarnation;
   last_tick_ = tick.now;
   constexpr Duration close = 750ms;  // of the second that a tick counts at most
-  if (!same || now - ticked_[1] > close) steady_since_ = now;
+  if (!same || tick.now.node.none() || now - ticked_[1] > close) steady_since_ = now;
   for (const auto& [id, session] : model_.sessions) {
     if (session.ticks == 2) heard_[id].begun = now;
   }

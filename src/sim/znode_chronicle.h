@@ -31,8 +31,9 @@ class ZnodeChronicle {
 
   ZnodeChronicle();
 
-  // Executes the command. Returns the sessions that ended by time.
-  std::vector<Ending> committed(const replica::Command& command, Moment now);
+  // Executes the command. Returns the sessions that ended by time. `agreed`: as models::Place::agreed_time.
+  std::vector<Ending> committed(const replica::Command& command, Moment now,
+                                std::optional<Duration> agreed = {});
   // Those that must have ended by now, as EtcdChronicle tells it of leases.
   [[nodiscard]] std::vector<Ending> overdue(std::int64_t drift_ppm) const;
 

@@ -259,7 +259,7 @@ void ZnodeSessions::committed(const replica::Command& command, Index index) {
                      index.value, session.session, session.timeout / 1ms, what,
                      (stage_->now - session.since) / 1ms));
   };
-  for (const auto& ending : chronicle_.committed(command, stage_->now)) {
+  for (const auto& ending : chronicle_.committed(command, stage_->now, stage_->checks.agreed_time())) {
     const Duration lasted = stage_->now - ending.since;
     if (lasted + lasted / 1'000'000 * drift < ending.timeout) told(ending, "ended");
   }

@@ -28,6 +28,10 @@ class PlantedZnodes final : public models::Model {
     tree_->committed(Index());
   }
   Bytes apply(const Bytes& command, storage::Transaction& txn) override { return tree_->apply(command, txn); }
+  std::optional<Bytes> begin_at(const models::Place& place, const Bytes& command, storage::Transaction& txn,
+                                models::Pace& pace) override {
+    return tree_->begin_at(place, command, txn, pace);
+  }
   void settle(storage::Transaction& txn) override { tree_->settle(txn); }
   void committed(Index index) override { tree_->committed(index); }
   std::optional<Bytes> periodic(const models::ClockReading& now) override { return tree_->periodic(now); }

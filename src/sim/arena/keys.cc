@@ -1,39 +1,15 @@
 #include "sim/arena/keys.h"
 
-#include <algorithm>
 #include <set>
 #include <string>
 #include <tuple>
 #include <utility>
 
-#include <xxhash.h>
-
 #include "crypto/ed25519.h"
+#include "sim/seals.h"
 
 namespace quorate::sim::arena {
 namespace {
-
-class Seals final : public Keyring {
- public:
-  Seals(std::uint64_t secret, std::vector<NodeId> held) : secret_(secret), held_(std::move(held)) {}
-
-  std::vector<NodeId> held() const override { return held_; }
-  Bytes sign(NodeId as, std::string_view text) const override {
-    return std::ranges::find(held_, as) == held_.end() ? Bytes() : seal(as, text);
-  }
-  bool verify(NodeId by, std::string_view text, const Bytes& signature) const override {
-    return signature == seal(by, text);
-  }
-
- private:
-  [[nodiscard]] Bytes seal(NodeId as, std::string_view text) const {
-    const XXH128_hash_t hash = XXH3_128bits_withSeed(text.data(), text.size(), secret_ + as.value);
-    return Bytes::copy(std::to_string(hash.high64) + "." + std::to_string(hash.low64));
-  }
-
-  std::uint64_t secret_;
-  std::vector<NodeId> held_;
-};
 
 // All nodes of a run verify the same signatures, which took most of its time. They share the good ones.
 class VerifiedOnce final : public Keyring {
