@@ -55,9 +55,11 @@ std::optional<std::uint64_t> Changes::begin(const Env& env, Change change, Done 
 void Changes::pump(Env& env) {
   if (!own_.empty()) {
     finish_in_force();
+    // A Byzantine protocol calls every change invalid, also one that the generation before has made.
+    const bool may_ask = !common_.leader.none() && !common_.lineage.byzantine();
     std::vector<std::uint64_t> unasked;
     for (const auto& [id, change] : own_) {
-      if (!change.asked && !common_.leader.none()) unasked.push_back(id);
+      if (!change.asked && may_ask) unasked.push_back(id);
     }
     for (const std::uint64_t id : unasked) ask(env, id);
   }

@@ -55,6 +55,8 @@ std::optional<rl::Refused> HeldChanges::pass_on(Env& env, rl::Reconfigure change
            state.removed(member.id);
   };
   const std::uint64_t id = change.id;
+  // It was held since an earlier generation. Here it would take votes (bft/motions.h).
+  if (common_.lineage.byzantine()) return rl::Refused{id, rl::Refusal::lost_leadership, common_.leader};
   // Behind a Succession the change would be void, and could still keep that one from being committed.
   if (state.applied().index < common_.may_end_at) return rl::Refused{id, rl::Refusal::busy, common_.leader};
   if (!change.base.empty()) {

@@ -233,6 +233,20 @@ TEST_P(AmongLiars, AChangeTakesTwoVotes) {
   EXPECT_EQ(cluster.failed, 0);
 }
 
+// The protocol before may have made the change, or may have dropped it.
+TEST_P(AmongLiars, AChangeOfMembersFromTheGenerationBeforeIsNotCalledInvalid) {
+  for (Duration delay = 0ms; delay < 5ms; delay += 1ms) {
+    Keyspace cluster("raft");
+    cluster.pass(1s, false);
+    cluster.change(0, GetParam());
+    cluster.pass(delay, false);
+    cluster.toggle(0, 4);
+    cluster.pass(6s, false);
+    EXPECT_EQ(cluster.changes.size(), 2U) << delay.count();
+    EXPECT_THAT(cluster.changes, ::testing::Not(Contains(to_string(Failure::invalid)))) << delay.count();
+  }
+}
+
 TEST_P(AmongLiars, FourGrowToSevenAndBearTwoFaults) {
   Keyspace cluster(GetParam());
   cluster.steps_a_command = 23;
