@@ -26,7 +26,7 @@ target_compile_options(quorate_world PRIVATE -ffp-contract=off)
 target_compile_options(quorate_sim PRIVATE -ffp-contract=off)
 # The bugs of one protocol are in its folder.
 file(GLOB planted_bugs CONFIGURE_DEPENDS ../agreement/*/planted_bugs_test.cc ../replog/*/planted_bugs_test.cc)
-quorate_test(sim SOURCES ${planted_bugs} sim_core_test.cc acceptor_judge_test.cc checks_test.cc disk_faults_test.cc node_test.cc patience_test.cc read_judge_test.cc crash_points_test.cc etcd_chronicle_test.cc lease_time_test.cc run_test.cc planted_bugs_test.cc planted_states_test.cc scenario_test.cc theatre/theatre_test.cc DEPENDS quorate_sim)
+quorate_test(sim SOURCES ${planted_bugs} sim_core_test.cc acceptor_judge_test.cc checks_test.cc disk_faults_test.cc node_test.cc certificate_judge_test.cc patience_test.cc read_judge_test.cc crash_points_test.cc etcd_chronicle_test.cc lease_time_test.cc run_test.cc planted_bugs_test.cc planted_states_test.cc scenario_test.cc theatre/theatre_test.cc DEPENDS quorate_sim)
 if(TARGET sim_test)
   target_compile_definitions(sim_test PRIVATE QUORATE_REGRESSIONS="${PROJECT_SOURCE_DIR}/tests/regressions/sim.txt"
                              QUORATE_SCENARIOS="${PROJECT_SOURCE_DIR}/tests/scenarios"

@@ -129,6 +129,29 @@ TEST_P(EveryProtocol, GivesWayToOthersWithAllFaults) {
   EXPECT_GE(changed_again, 3U);
 }
 
+// Each model, and each protocol first in some runs.
+TEST(ByzantineGenerations, ComeAndGoWithAllFaults) {
+  static constexpr const char* models[] = {"register", "etcd", "register", "znode"};
+  const auto protocols = registry::served();
+  std::uint64_t signed_for = 0;
+  std::uint64_t changed_again = 0;
+  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+    Options options;
+    options.protocol = protocols[seed / std::size(models) % protocols.size()];
+    options.changes.assign(protocols.begin(), protocols.end());
+    options.model = models[seed % std::size(models)];
+    const Result result = run_seed(options, seed);
+    ASSERT_TRUE(result.ok) << result.property << ": " << result.failure << "\n" << reproduce(options, seed);
+    signed_for += result.signed_commands != 0 ? 1 : 0;
+    changed_again += result.successions >= 2 ? 1 : 0;
+    if (seed % 15 == 0) {
+      EXPECT_EQ(run_seed(options, seed).hash, result.hash) << reproduce(options, seed);
+    }
+  }
+  EXPECT_GE(signed_for, 25U);
+  EXPECT_GE(changed_again, 15U);
+}
+
 TEST_P(EveryProtocol, RunsTheSameTwiceWithOrWithoutATrace) {
   const Options options = options_for(GetParam());
   for (std::uint64_t seed = 1; seed <= 3; ++seed) {
@@ -228,15 +251,24 @@ TEST(Reproduce, SaysWhatDiffersFromTheUsual) {
   options.pairs = options.lasting = options.behind = options.damaged_majority = true;
   EXPECT_EQ(reproduce(options, 17),
             "quorate sim --protocol raft --seeds 17 --pairs --lasting --behind --damaged-majority");
+  options = options_for("raft");
+  options.changes.assign(registry::served().begin(), registry::served().end());
+  EXPECT_EQ(reproduce(options, 17), "quorate sim --protocol raft --seeds 17 --changes");
+  options.changes.resize(2);
+  EXPECT_EQ(reproduce(options, 17), "quorate sim --protocol raft --seeds 17 --changes --among raft,paxos");
 }
 
 // Seeds that once found a bug, from tests/regressions/sim.txt, and what it was: protocol, seed, and perhaps
-// the model, `changes`, `damaged-majority`, kinds of faults for --together.
+// the options that the head of that file lists.
 void set_option(Options& options, const std::string& word) {
   if (word == "etcd" || word == "znode") {
     options.model = word;
   } else if (word == "changes") {
     options.changes.assign(registry::all().begin(), registry::all().end());
+  } else if (word == "all-changes") {
+    options.changes.assign(registry::served().begin(), registry::served().end());
+  } else if (word.starts_with("ops=")) {
+    options.operations = static_cast<std::uint32_t>(std::stoul(word.substr(4)));
   } else if (word == "damaged-majority") {
     options.damaged_majority = true;
   } else if (word == "accept_quorum=2") {
