@@ -21,7 +21,9 @@ void Replica::change_protocol(Env& env, const std::string& protocol, GenerationD
   succession.known = common_.state.applied().membership;
   if (succession.known.members.empty()) return done(std::unexpected(Failure::change_pending));
   if (next->make_byzantine) {
-    if (common_.changing || applied() < common_.membership_index)
+    // In the midst of a change, those who leave are not yet among the departed.
+    const bool half_done = succession.known.joint() || !succession.known.departing.empty();
+    if (half_done || common_.changing || applied() < common_.membership_index)
       return done(std::unexpected(Failure::change_pending));
     succession.departed = common_.state.departed();
     succession.members = common_.membership.members;  // with the same contexts at all (bft/contexts.h)

@@ -65,6 +65,9 @@ class SuccessionRace : public ::testing::Test {
       return made;
     };
     for (const char* name : {"old", "new"}) config.protocols.emplace_back(scripted).name = name;
+    Descriptor& wary = config.protocols.emplace_back(scripted);  // asked for, and never begun
+    wary.name = "byzantine";
+    wary.make_byzantine = [](const auto&, const Recovered&) { return nullptr; };
     config.protocol = "old";
   }
 
@@ -115,6 +118,15 @@ TEST_F(SuccessionRace, ANodeThatLostItsStateTakesNoMemberForRemoved) {
 TEST_F(SuccessionRace, AllBeginWithTheSameDepartures) {
   commit(0, {change(1, voters(2)), end(2, {0, "old", "new", voters(2).members, {}, std::vector{NodeId(3)}})});
   EXPECT_THAT(at(0).departed(), ElementsAre(NodeId(3)));
+}
+
+// The end would count once the change is whole, and its list of departures would lack node 2.
+TEST_F(SuccessionRace, NoByzantineProtocolIsAskedForWhileAMemberLeaves) {
+  const Membership joint{voters(1).members, {NodeId(1), NodeId(2)}, {voters(2).members.back()}};
+  commit(0, {change(1, joint)});
+  emit(0, rl::MembershipChanged{joint, Index(1), true});
+  cluster_.change(0, "byzantine");
+  EXPECT_THAT(cluster_.changes, ElementsAre(to_string(Failure::change_pending)));
 }
 
 TEST_F(SuccessionRace, NoChangeOfMembersFollowsAProposedEnd) {
