@@ -12,7 +12,12 @@ void Guard::begin(const Env& env) {
   behind_ = 0;
   end_told_ = false;
   borrower_.stop();
+  lender_.drop_checkpoint();
   if (!common_.lineage.byzantine()) return;
+  // The others may come to stand at different states while they wait for a member that missed the last end.
+  // This one they have in common.
+  const Index begins = common_.lineage.begins();
+  if (!begins.none() && common_.state.applied().index == begins) lender_.keep_checkpoint();
   common_.host.set_timer(watch_timer, env.now);
   begin_round(env);
 }
@@ -95,8 +100,8 @@ void Guard::applied(const Env& env) {
   State& state = common_.state;
   if (state.council().round != round_) begin_round(env);
   const bool checkpoint = state.take_checkpoint();
-  if (common_.generation_is_over()) return lender_.drop_checkpoint();
-  if (!checkpoint) return;
+  // The last checkpoint stays kept: members that have not reached the end may have no other state in common.
+  if (!checkpoint || common_.generation_is_over()) return;
   lender_.keep_checkpoint();
   SnapshotMeta& meta = checkpoints_.emplace_back(state.meta());
   if (meta.digest.empty()) meta.digest = Bytes::literal("none");  // replicas testify to a digest

@@ -288,6 +288,27 @@ TEST_P(AmongLiars, TheFirstToEndAGenerationStaysForTheOthers) {
   }
 }
 
+// Node 4 misses the end of a generation. In the next one node 3 misses a commit, and node 1 falls silent for
+// good. Nodes 2 and 3 then stand still at different states until node 4 votes.
+TEST_P(AmongLiars, AMemberThatMissedAnEndGetsAStateFromOthersThatWaitForIt) {
+  for (Duration delay = 1ms; delay < 24ms; delay += 1ms) {
+    Keyspace cluster(GetParam() == "pbft" ? "hotstuff" : "pbft");
+    cluster.pass(100ms, false);
+    cluster[3].crash();
+    for (const std::size_t i : {1U, 2U}) cluster.change(i, GetParam());
+    cluster.pass(100ms, false);
+    cluster.at(1).propose(cluster[1].env, Bytes::literal("last "), [](const Outcome<Bytes>&) {});
+    cluster.pass(delay, false);
+    cluster.passes = [](NodeId, NodeId to, Bytes&) { return to != NodeId(3); };
+    cluster.pass(20ms, false);
+    cluster[0].crash();
+    cluster.passes = nullptr;
+    cluster.restart(3);
+    cluster.pass(5s, false);
+    EXPECT_EQ(cluster.at(3).generation().number, 1U) << delay.count();
+  }
+}
+
 // Node 1 tells only node 5, which is removed, that it has reached the end. Node 4 is away meanwhile.
 TEST_P(AmongLiars, ARemovedMemberStaysWhileItIsNeeded) {
   Keyspace cluster(GetParam());
