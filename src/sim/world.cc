@@ -27,7 +27,7 @@ World::World(const Options& options, const WorkloadModel& model, std::uint64_t s
   stage_.patience.watch(nodes_);
   stage_.second = [this](Node& asked, const std::function<void(Node&)>& ask) { second(asked, ask); };
   tune();
-  confine_byzantine();
+  tune_byzantine();
   plan();
   found_cluster();
 }

@@ -62,13 +62,14 @@ class World final : private Powers {
 
   // Byzantine generations: world_byzantine.cc.
   [[nodiscard]] static Options draw_protocols(Options options, std::uint64_t seed);
-  void confine_byzantine();
+  void tune_byzantine();
   void aim_at_changes(FaultSet allowed);
   [[nodiscard]] std::size_t spare(std::size_t voters) const;  // so many may be lost for good
   [[nodiscard]] bool keeps_witnesses(const std::vector<Member>& members) const;
   void second(Node& asked, const std::function<void(Node&)>& ask);
   [[nodiscard]] bool byzantine_now() const { return stage_.checks.last_judge().byzantine(); }
   void allow_for_time_outs();
+  [[nodiscard]] bool no_state_to_lend();
 
   // Trials: world_trial.cc.
   struct Trial {

@@ -1,6 +1,8 @@
 // Runs in which a generation may be Byzantine. All nodes are honest. Faults and operators keep within what
 // such a generation bears (docs/guide/traitors.md), for the whole run: it may begin at any time.
 #include <algorithm>
+#include <functional>
+#include <map>
 
 #include "quorum/quorum.h"
 #include "sim/draw.h"
@@ -19,8 +21,13 @@ Options World::draw_protocols(Options options, std::uint64_t seed) {
   return options;
 }
 
-// In most runs: with its usual bounds no log is ever cut, and no state lent.
-void World::confine_byzantine() {
+void World::tune_byzantine() {
+  // Few batches are under way at once. With a slow flush for each single request, clients would ask for more
+  // than can be done.
+  auto& settings = stage_.tuning.settings;
+  if (options_.byzantine() && stage_.tuning.sync_time > 1ms)
+    settings.max_batch_bytes = std::max(settings.max_batch_bytes, std::size_t{4096});
+  // Small bounds in most runs: with the usual ones no log is ever cut.
   Rng rng(seed_ ^ 0x4259'5a42);
   if (options_.usual_bounds || !rng.chance(0.8)) return;
   for (Descriptor& each : options_.changes) {
@@ -86,6 +93,29 @@ void World::allow_for_time_outs() {
   const auto runs_one = [](Node* node) { return node->up() && node->replica().byzantine(); };
   if (options_.byzantine() && (byzantine_now() || std::ranges::any_of(members(), runs_one)))
     byzantine_slack_ = 2 * length_;
+}
+
+// A known limit (docs/reliability.md): a quorum needs a member that missed the end of a Byzantine generation,
+// and no f + 1 of those that wait for it stand at the same state.
+bool World::no_state_to_lend() {
+  if (!byzantine_now()) return false;
+  std::map<Index, std::size_t> standing;
+  std::size_t there = 0;
+  bool missed = false;
+  for (Node* node : members()) {
+    if (!node->up()) return false;
+    const replica::Replica& replica = node->replica();
+    if (replica.generation().number == stage_.checks.generation()) {
+      ++there;
+      ++standing[replica.applied()];
+    } else {
+      missed = missed || replica.byzantine();
+    }
+  }
+  const std::size_t voters = membership().members.size();
+  const auto enough = [&](const auto& each) { return each.second > quorum::byzantine_faults(voters); };
+  return missed && written_off_ != 0 && there < quorum::byzantine_quorum(voters) && standing.size() > 1 &&
+         std::ranges::none_of(standing, enough);
 }
 
 }  // namespace quorate::sim
