@@ -89,7 +89,7 @@ struct Result {
   std::uint64_t rejoined = 0;         // logs that were damaged and given up for what others had
   // Nodes whose newest acknowledged writes their disk lost, which no log can see: they took no further part.
   std::uint64_t silent_losses = 0;
-  // With Options::damaged_majority, and `waits` also at a known limit of Byzantine generations:
+  // With Options::damaged_majority:
   bool waits = false;         // at the end no quorum held what it must, and nobody went on
   std::uint64_t refused = 0;  // nodes that did not start again, and said why
   std::vector<Fault> plan;

@@ -118,8 +118,7 @@ class Sweep {
     fmt::print("{}\n", coverage_.at_once());
     fmt::print("requests that had to be answered while a member was harmed: {}\n", owed_);
     if (arguments_->options.byzantine() && !arguments_->options.damaged_majority)
-      fmt::print("clients' commands took effect under a Byzantine protocol in {} seeds; {} ended waiting\n",
-                 signed_, waiting_);
+      fmt::print("clients' commands took effect under a Byzantine protocol in {} seeds\n", signed_);
     if (arguments_->options.damaged_majority)
       fmt::print("without a whole quorum at the end, and waiting: {} seeds; {} nodes refused to start\n",
                  waiting_, refused_);

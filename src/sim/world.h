@@ -69,7 +69,6 @@ class World final : private Powers {
   void second(Node& asked, const std::function<void(Node&)>& ask);
   [[nodiscard]] bool byzantine_now() const { return stage_.checks.last_judge().byzantine(); }
   void allow_for_time_outs();
-  [[nodiscard]] bool no_state_to_lend();
 
   // Trials: world_trial.cc.
   struct Trial {

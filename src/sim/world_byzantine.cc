@@ -2,7 +2,6 @@
 // such a generation bears (docs/guide/traitors.md), for the whole run: it may begin at any time.
 #include <algorithm>
 #include <functional>
-#include <map>
 
 #include "quorum/quorum.h"
 #include "sim/draw.h"
@@ -93,29 +92,6 @@ void World::allow_for_time_outs() {
   const auto runs_one = [](Node* node) { return node->up() && node->replica().byzantine(); };
   if (options_.byzantine() && (byzantine_now() || std::ranges::any_of(members(), runs_one)))
     byzantine_slack_ = 2 * length_;
-}
-
-// A known limit (docs/reliability.md): a quorum needs a member that missed the end of a Byzantine generation,
-// and no f + 1 of those that wait for it stand at the same state.
-bool World::no_state_to_lend() {
-  if (!byzantine_now()) return false;
-  std::map<Index, std::size_t> standing;
-  std::size_t there = 0;
-  bool missed = false;
-  for (Node* node : members()) {
-    if (!node->up()) return false;
-    const replica::Replica& replica = node->replica();
-    if (replica.generation().number == stage_.checks.generation()) {
-      ++there;
-      ++standing[replica.applied()];
-    } else {
-      missed = missed || replica.byzantine();
-    }
-  }
-  const std::size_t voters = membership().members.size();
-  const auto enough = [&](const auto& each) { return each.second > quorum::byzantine_faults(voters); };
-  return missed && written_off_ != 0 && there < quorum::byzantine_quorum(voters) && standing.size() > 1 &&
-         std::ranges::none_of(standing, enough);
 }
 
 }  // namespace quorate::sim

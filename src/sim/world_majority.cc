@@ -79,7 +79,6 @@ void World::judge_waiting() {
 // leaders only its nodes know: there a node that is gone may be one too many.
 void World::stands_still(const char* property, std::string what) {
   if (options_.damaged_majority && !options_.copies_logs() && written_off_ != 0) return all_wait();
-  if (no_state_to_lend()) return all_wait();
   stage_.checks.fail(property, std::move(what));
 }
 
