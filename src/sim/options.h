@@ -49,6 +49,8 @@ struct Options {
   Duration commit_bound = 1500ms;  // ten election time-outs
   Duration recovery_bound = 3s;
   std::vector<std::string> protocol_options = {};  // as NAME=VALUE; `protocol` is made with them
+  bool spares_leaders =
+      false;  // with `changes`: no skeptic or trial aims at them; otherwise the seed decides
 
   [[nodiscard]] const Witness& witness() const { return *protocol.witness; }
   [[nodiscard]] check::QuorumRule quorums() const { return {protocol.write_quorum}; }

@@ -265,6 +265,8 @@ void set_option(Options& options, const std::string& word) {
     options.model = word;
   } else if (word == "changes") {
     options.changes.assign(registry::all().begin(), registry::all().end());
+  } else if (word == "spare-leaders") {
+    options.spares_leaders = true;
   } else if (word == "all-changes") {
     options.changes.assign(registry::served().begin(), registry::served().end());
   } else if (word.starts_with("ops=")) {

@@ -101,8 +101,8 @@ void World::tune() {
   if (options_.lease_reads) tuning.lease_reads = 1;
   tuning.transactions = Rng(seed_ ^ 0x54'584e'3337).chance(0.5);  // drawn apart, as the bounds above
   tuning.index_reads = seed_ % 15 == 7;
-  // Drawn apart, and for no seed of tests/regressions that changes the protocol.
-  tuning.tries_leaders = options_.changes.empty() || Rng(seed_ ^ 0x4c44'055f'e82f).chance(0.7);
+  tuning.tries_leaders =
+      options_.changes.empty() || (!options_.spares_leaders && Rng(seed_ ^ 0x4c44'055f'e82f).chance(0.7));
   if (options_.crash) {  // so that a short script cuts, recycles and installs
     settings.keep_entries = rng.between(0, 10);
     replica.flush_after_entries = rng.between(3, 20);

@@ -56,6 +56,7 @@ class World final : private Powers {
   // Damage of a majority: world_majority.cc.
   void draw_victims(std::uint32_t count);
   [[nodiscard]] bool whole_quorum() const;
+  [[nodiscard]] bool next_members_damaged();
   void judge_waiting();
   void all_wait();
   void stands_still(const char* property, std::string what);

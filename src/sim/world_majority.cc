@@ -3,6 +3,7 @@
 // something and abstains, or refuses to start; and where no quorum is left that is whole, all wait.
 #include <algorithm>
 #include <bit>
+#include <map>
 #include <utility>
 
 #include <fmt/format.h>
@@ -75,10 +76,29 @@ void World::judge_waiting() {
                                    settled ? "commands are still answered" : "a node is not back"));
 }
 
+// Acceptors may decide a change of members, and execute it only once a quorum of the new members has it.
+bool World::next_members_damaged() {
+  if (stage_.checks.last_judge().witness().nature().order != witness::Order::slots) return false;
+  check::NodeSet whole = 0;
+  std::map<std::vector<NodeId>, check::NodeSet> expecting;  // who was told of these voters
+  for (const auto& node : nodes_) {
+    if (!node->up()) continue;
+    if (!node->replica().rejoining()) whole |= check::set_of(node->id());
+    expecting[node->replica().status().membership.voters()] |= check::set_of(node->id());
+  }
+  return std::ranges::any_of(expecting, [&](const auto& each) {
+    const auto& [voters, told] = each;
+    const auto is_whole = [&](NodeId id) { return (whole & check::set_of(id)) != 0; };
+    return check::is_quorum(membership(), told) && !voters.empty() &&
+           2 * static_cast<std::size_t>(std::ranges::count_if(voters, is_whole)) <= voters.size();
+  });
+}
+
 // Progress that is due and does not come. Which configuration holds for the next slot of a log without
 // leaders only its nodes know: there a node that is gone may be one too many.
 void World::stands_still(const char* property, std::string what) {
   if (options_.damaged_majority && !options_.copies_logs() && written_off_ != 0) return all_wait();
+  if (options_.damaged_majority && next_members_damaged()) return all_wait();
   stage_.checks.fail(property, std::move(what));
 }
 
