@@ -325,6 +325,19 @@ TEST_P(AmongLiars, ARemovedMemberStaysWhileItIsNeeded) {
   cluster.pass(2s, false);
   EXPECT_EQ(cluster.at(0).generation().number, 2U);
   EXPECT_FALSE(cluster.at(4).removed(NodeId(5)));
+  // Others may keep the state before the end, or the end itself. It must be able to match both.
+  std::set<Index> offered;
+  const auto usual = std::exchange(cluster.passes, nullptr);
+  cluster.passes = [&](NodeId from, NodeId to, Bytes& bytes) {
+    const auto frame = codec::decode<Frame>(bytes).value();
+    if (const auto* offer = std::get_if<Offer>(&frame)) offered.insert(offer->index);
+    return usual(from, to, bytes);
+  };
+  for (const std::uint64_t attempt : {1U, 2U}) {
+    cluster.deliver(NodeId(4), NodeId(5), codec::encode(Frame(AskOffer{attempt, Index(1)})));
+    cluster.pass(1s, false);
+  }
+  EXPECT_THAT(offered, ElementsAre(::testing::Lt(cluster.at(4).applied()), cluster.at(4).applied()));
   cluster.restart(3);
   cluster.expect_whole();
   EXPECT_TRUE(cluster.at(4).removed(NodeId(5)));

@@ -29,7 +29,10 @@ void Lender::on_frame(const Env& env, NodeId from, const AskOffer& frame) {
   // A removed member may be needed to end its generation. It gets nothing that was written later.
   const auto& past = state.generation().past;
   if (state.removed(from) && (past.empty() || past.back().end != state.applied().index)) return;
-  const bool kept = !frame.current && checkpoint_ && checkpoint_->meta.index >= frame.least;
+  // Members before the end of a generation keep its last checkpoint, and those behind it keep the end itself.
+  // A member that stands at the end matches either, by turns.
+  const bool at_end = common_.generation_is_over() && frame.attempt % 2 == 1;
+  const bool kept = !frame.current && !at_end && checkpoint_ && checkpoint_->meta.index >= frame.least;
   loans_.emplace(from, Loan{frame.attempt, kept ? *checkpoint_ : snapshots_.pin(), env.now, env.now});
   common_.host.set_timer(timer, env.now);
 }
