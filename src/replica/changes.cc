@@ -189,7 +189,8 @@ void Changes::expire(const Env& env) {
     Change& change = it->second;
     if (env.now >= change.deadline) {
       const bool may_happen = change.accepted || change.forwarded;
-      const Failure failure = may_happen ? Failure::timed_out : Failure::no_leader;
+      const Failure unasked = common_.lineage.byzantine() ? Failure::change_pending : Failure::no_leader;
+      const Failure failure = may_happen ? Failure::timed_out : unasked;
       Done done = std::move(change.done);
       it = own_.erase(it);
       done(std::unexpected(failure));
