@@ -6,8 +6,6 @@
 
 #include <fmt/format.h>
 
-#include "quorum/quorum.h"
-
 namespace quorate::sim {
 
 namespace {
@@ -110,10 +108,11 @@ void CertificateJudge::sends(NodeId node, const Bytes& message) {
 bool CertificateJudge::certified(const Place& place, const std::string* digest) const {
   const auto tally = tallies_.find(place);
   if (tally == tallies_.end()) return false;
-  const std::size_t quorum = quorum::byzantine_quorum(static_cast<std::size_t>(std::popcount(voters_)));
+  // Counted here, so that a wrong formula in the protocols shows.
+  const int n = std::popcount(voters_);
+  const int quorum = n - (n - 1) / 3;
   return std::ranges::any_of(tally->second, [&](const auto& value) {
-    return (digest == nullptr || value.first == *digest) &&
-           std::cmp_greater_equal(std::popcount(value.second & voters_), quorum);
+    return (digest == nullptr || value.first == *digest) && std::popcount(value.second & voters_) >= quorum;
   });
 }
 

@@ -6,6 +6,8 @@
 //  - It tells of an endorsement, or that it left a view, only once that is durable.
 //  - It enters a phase only when a quorum has durably endorsed the value in the phase before.
 //  - An entry is committed only when a quorum has done so in the last phase, in enough views in a row.
+//
+// It does not judge locks, or the values that a new view chooses. Their harm shows as states that differ.
 #pragma once
 
 #include <cstdint>

@@ -82,14 +82,17 @@ bool World::next_members_damaged() {
   check::NodeSet whole = 0;
   std::map<std::vector<NodeId>, check::NodeSet> expecting;  // who was told of these voters
   for (const auto& node : nodes_) {
+    if (gone(*node)) continue;
+    if (!node->up() || !node->replica().rejoining()) whole |= check::set_of(node->id());
     if (!node->up()) continue;
-    if (!node->replica().rejoining()) whole |= check::set_of(node->id());
-    expecting[node->replica().status().membership.voters()] |= check::set_of(node->id());
+    const auto status = node->replica().status();
+    if (status.membership_index > stage_.checks.membership_index())
+      expecting[status.membership.voters()] |= check::set_of(node->id());
   }
   return std::ranges::any_of(expecting, [&](const auto& each) {
     const auto& [voters, told] = each;
     const auto is_whole = [&](NodeId id) { return (whole & check::set_of(id)) != 0; };
-    return check::is_quorum(membership(), told) && !voters.empty() &&
+    return check::is_quorum(membership(), told) &&
            2 * static_cast<std::size_t>(std::ranges::count_if(voters, is_whole)) <= voters.size();
   });
 }
