@@ -250,6 +250,21 @@ TEST(MultiPaxosAcceptor, ANodeThatBeginsWithAStateLeadsNoRoundThatItsSenderKnew)
   EXPECT_EQ(make_multi_paxos(settings, {{}, state, {}})->known_epoch(), Epoch(7)) << "for the next newcomer";
 }
 
+// It would be stored, and halt the node at every start.
+TEST(MultiPaxosAcceptor, AnAbsurdRoundThatComesWithAStateIsIgnored) {
+  const SnapshotMeta state{Index(9), Epoch(4), test::membership_of({1, 2, 3}), {}};
+  for (const Epoch absurd : {Epoch(UINT64_MAX), Epoch(std::uint64_t{1} << 40U)}) {
+    EXPECT_EQ(
+        make_multi_paxos({.self = n2, .initial = {}, .known_epoch = absurd}, {{}, state, {}})->known_epoch(),
+        Epoch(4));
+    TestNode brought(n2);
+    brought.ask(rl::SnapshotReceived{n3, absurd, state});
+    brought.sync();
+    EXPECT_THAT(brought.told<rl::Restore>(), SizeIs(1));
+    EXPECT_EQ(TestNode(n2, {1, 2, 3}, {}, brought.disk)->acceptor().highest_round(), Epoch(4));
+  }
+}
+
 TEST(MultiPaxosAcceptor, AnOldProposersLateValueIsNoContradictionToWhatALaterBallotDecided) {
   TestNode node(n5, {1, 2, 3, 4, 5});
   node.receive(n2, Heartbeat{ballot(7, n2), {}, 1, {}});

@@ -6,15 +6,12 @@
 #include "core/codec.h"
 #include "replog/multi_paxos/configuration.h"
 #include "replog/multi_paxos/records.h"
+#include "replog/multi_paxos/sound.h"
 
 namespace quorate::multi_paxos {
 
 namespace {
 
-constexpr Epoch max_round{std::uint64_t{1}
-                          << 62U};  // so that no sum of two comes near the end of the numbers
-// A round this far ahead was never reached by proposers; following it would use up the numbers.
-constexpr std::uint64_t max_round_jump = std::uint64_t{1} << 32U;
 constexpr std::size_t max_committed_batch = 1024;
 
 // The highest round that a message tells of.
@@ -55,7 +52,7 @@ MultiPaxos::MultiPaxos(const replicated_log::Settings& settings, Options options
     fault_ = std::move(*wrong);
     return;
   }
-  acceptor_.heard_of(settings.known_epoch);
+  if (sound(settings.known_epoch, acceptor_.highest_round())) acceptor_.heard_of(settings.known_epoch);
   if (acceptor_.highest_round() >= max_round)
     fault_ = "the recovered round " + to_string(acceptor_.highest_round()) + " is none that proposers reach";
   if (recovered.snapshot) {
@@ -112,8 +109,7 @@ void MultiPaxos::receive(Context& c, NodeId from, Message&& message) {
   const Epoch known = acceptor_.highest_round();
   std::visit(
       [&](auto& m) {
-        const Epoch round = round_in(m);
-        if (round < max_round && (round <= known || round - known <= max_round_jump)) on(c, from, m);
+        if (sound(round_in(m), known)) on(c, from, m);
       },
       message);
 }

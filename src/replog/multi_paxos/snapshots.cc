@@ -48,7 +48,7 @@ void MultiPaxos::ask(Context& c, replicated_log::SnapshotReceived& request) {
   if (meta.index.value > max_slot || restoring_ || !valid(meta.membership)) return;
   if (meta.index <= acceptor_.decided()) return;  // so a leader that knows all there is has no use for it
   if (phase_ != Phase::follower) stand_down(c, NodeId());
-  acceptor_.heard_of(request.epoch);
+  if (sound(request.epoch, acceptor_.highest_round())) acceptor_.heard_of(request.epoch);
   acceptor_.restore(meta);
   cut_ = configured_ = meta.index;
   configurations_ = {{meta.index, meta.membership}};

@@ -14,6 +14,15 @@ inline constexpr std::uint64_t max_slot = std::uint64_t{1} << 62U;
 // So far ahead of what is decided no proposer goes; gaps are filled up to what is reported.
 inline constexpr std::uint64_t max_open_slots = std::uint64_t{1} << 22U;
 
+inline constexpr Epoch max_round{std::uint64_t{1}
+                                 << 62U};  // so that no sum of two comes near the end of the numbers
+// A round this far ahead was never reached by proposers; following it would use up the numbers.
+inline constexpr std::uint64_t max_round_jump = std::uint64_t{1} << 32U;
+
+[[nodiscard]] inline bool sound(Epoch round, Epoch known) {
+  return round < max_round && (round <= known || round - known <= max_round_jump);
+}
+
 [[nodiscard]] inline bool sound(const Entry& value) {
   if (value.index.none() || value.index.value > max_slot || value.epoch.none() || !known(value.kind))
     return false;
