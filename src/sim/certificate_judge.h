@@ -7,7 +7,8 @@
 //  - It enters a phase only when a quorum has durably endorsed the value in the phase before.
 //  - An entry is committed only when a quorum has done so in the last phase, in enough views in a row.
 //
-// It does not judge locks, or the values that a new view chooses. Their harm shows as states that differ.
+// It does not judge locks, links to parents, the values that a new view chooses, or that the committed entry
+// is the endorsed value. Their harm shows as states that differ.
 #pragma once
 
 #include <cstdint>

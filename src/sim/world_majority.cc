@@ -92,7 +92,7 @@ bool World::next_members_damaged() {
   return std::ranges::any_of(expecting, [&](const auto& each) {
     const auto& [voters, told] = each;
     const auto is_whole = [&](NodeId id) { return (whole & check::set_of(id)) != 0; };
-    return check::is_quorum(membership(), told) &&
+    return voters != membership().voters() && check::is_quorum(membership(), told) &&
            2 * static_cast<std::size_t>(std::ranges::count_if(voters, is_whole)) <= voters.size();
   });
 }
