@@ -247,6 +247,19 @@ TEST_P(AmongLiars, AChangeOfMembersFromTheGenerationBeforeIsNotCalledInvalid) {
   }
 }
 
+TEST_P(AmongLiars, AChangeThatNoLeaderWasAskedForIsToldThatAnotherCameFirst) {
+  Keyspace cluster("raft");
+  cluster.pass(1s, false);
+  cluster[3].crash();
+  cluster.change(0, GetParam());
+  cluster.pass(1s, false);
+  cluster.restart(3);
+  cluster.toggle(3, 5);
+  cluster.pass(6s, false);
+  ASSERT_TRUE(cluster.at(3).byzantine());
+  EXPECT_EQ(cluster.changes.back(), to_string(Failure::change_pending));
+}
+
 TEST_P(AmongLiars, FourGrowToSevenAndBearTwoFaults) {
   Keyspace cluster(GetParam());
   cluster.steps_a_command = 23;

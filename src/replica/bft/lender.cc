@@ -30,7 +30,7 @@ void Lender::on_frame(const Env& env, NodeId from, const AskOffer& frame) {
   const auto& past = state.generation().past;
   if (state.removed(from) && (past.empty() || past.back().end != state.applied().index)) return;
   // Members before the end of a generation keep its last checkpoint, and those behind it keep the end itself.
-  // A member that stands at the end matches either, by turns.
+  // A member that stands at the end matches either, as the random attempt decides.
   const bool at_end = common_.generation_is_over() && frame.attempt % 2 == 1;
   const bool kept = !frame.current && !at_end && checkpoint_ && checkpoint_->meta.index >= frame.least;
   loans_.emplace(from, Loan{frame.attempt, kept ? *checkpoint_ : snapshots_.pin(), env.now, env.now});
