@@ -81,15 +81,18 @@ concept NamesItself = requires {  // by a static member; a field that is called 
   requires std::is_same_v<decltype(&T::name), const char* const*>;
 };
 
+template <class V>
+using Alternatives = std::make_index_sequence<std::variant_size_v<V>>;
 template <class T>
 using Fields = boost::describe::describe_members<T, boost::describe::mod_public>;
+template <class F, template <class...> class List, class... Field>
+constexpr void for_each_of(F& f, List<Field...> /*fields*/) {
+  (f(Field()), ...);
+}
+// Each field costs the compiler a function. The codec itself expands the list of fields in place.
 template <class T, class F>
 constexpr void for_each_field(F&& f) {
-  boost::mp11::mp_for_each<Fields<T>>([&](auto field) { f(field); });
-}
-template <class T, class F>
-constexpr void for_each_field_backward(F&& f) {
-  boost::mp11::mp_for_each<boost::mp11::mp_reverse<Fields<T>>>([&](auto field) { f(field); });
+  for_each_of(f, Fields<T>());
 }
 
 constexpr std::size_t varint_size(std::uint64_t v) {
@@ -105,11 +108,15 @@ constexpr std::int64_t unzigzag(std::uint64_t v) {
 template <class T>
 std::size_t wire_size(const T& value);
 
-template <class T>
-std::size_t body_size(const T& value) {
-  std::size_t total = 0;
-  for_each_field<T>([&](auto field) { total += wire_size(value.*field.pointer); });
-  return total;
+template <class T, template <class...> class List, class... Field>
+std::size_t fields_size([[maybe_unused]] const T& value, List<Field...> /*fields*/) {
+  return (std::size_t{0} + ... + wire_size(value.*Field::pointer));
+}
+
+template <class V, std::size_t... I>
+std::size_t alternative_size(const V& value, std::index_sequence<I...> /*all*/) {
+  const std::size_t held = value.index();
+  return (varint_size(held) + ... + (held == I ? wire_size(std::get<I>(value)) : 0));
 }
 
 template <class T>
@@ -141,10 +148,10 @@ std::size_t wire_size(const T& value) {
   } else if constexpr (IsOptional<T>::value) {
     return 1 + (value ? wire_size(*value) : 0);
   } else if constexpr (IsVariant<T>::value) {
-    return varint_size(value.index()) + std::visit([](const auto& v) { return wire_size(v); }, value);
+    return alternative_size(value, Alternatives<T>());
   } else {
     static_assert(Described<T>, "describe the struct with BOOST_DESCRIBE_STRUCT");
-    const std::size_t body = body_size(value);
+    const std::size_t body = fields_size(value, Fields<T>());
     return varint_size(body) + body;
   }
 }
@@ -157,22 +164,30 @@ class Writer {
     if (v >= 0x80U) return long_varint(v);
     *--at_ = static_cast<char>(v);
   }
-  void raw(const char* data, std::size_t n) {
-    at_ -= n;
-    if (n != 0) std::memcpy(at_, data, n);
-  }
+  void raw(const char* data, std::size_t n);
+  void text(const char* data, std::size_t n);  // with its length
   [[nodiscard]] const char* at() const { return at_; }
 
  private:
-  void long_varint(std::uint64_t v) {
-    at_ -= varint_size(v);
-    char* to = at_;
-    for (; v >= 0x80U; v >>= 7U) *to++ = static_cast<char>(v | 0x80U);
-    *to = static_cast<char>(v);
-  }
+  void long_varint(std::uint64_t v);
 
   char* at_;
 };
+
+template <class T>
+void write(Writer& out, const T& value);
+
+template <class T, template <class...> class List, class... Field>
+void write_fields([[maybe_unused]] Writer& out, [[maybe_unused]] const T& value, List<Field...> /*fields*/) {
+  (write(out, value.*Field::pointer), ...);
+}
+
+template <class V, std::size_t... I>
+void write_alternative(Writer& out, const V& value, std::index_sequence<I...> /*all*/) {
+  const std::size_t held = value.index();
+  ((held == I ? write(out, std::get<I>(value)) : void()), ...);
+  out.varint(held);
+}
 
 template <class T>
 void write(Writer& out, const T& value) {
@@ -194,10 +209,9 @@ void write(Writer& out, const T& value) {
   } else if constexpr (std::is_signed_v<T>) {
     out.varint(zigzag(value));
   } else if constexpr (is_text<T>) {
-    out.raw(value.data(), value.size());
-    out.varint(value.size());
+    out.text(value.data(), value.size());
   } else if constexpr (IsVector<T>::value) {
-    for (auto element = value.rbegin(); element != value.rend(); ++element) write(out, *element);
+    for (std::size_t i = value.size(); i > 0; --i) write(out, value[i - 1]);
     out.varint(value.size());
   } else if constexpr (IsMap<T>::value) {
     for (auto pair = value.rbegin(); pair != value.rend(); ++pair) {
@@ -209,11 +223,10 @@ void write(Writer& out, const T& value) {
     if (value) write(out, *value);
     out.varint(value ? 1 : 0);
   } else if constexpr (IsVariant<T>::value) {
-    std::visit([&](const auto& v) { write(out, v); }, value);
-    out.varint(value.index());
+    write_alternative(out, value, Alternatives<T>());
   } else {
     const char* const end = out.at();
-    for_each_field_backward<T>([&](auto field) { write(out, value.*field.pointer); });
+    write_fields(out, value, boost::mp11::mp_reverse<Fields<T>>());
     out.varint(static_cast<std::size_t>(end - out.at()));
   }
 }
@@ -235,25 +248,13 @@ class Reader {
       return static_cast<unsigned char>(*at_++);
     return long_varint();
   }
-  Bytes bytes(std::size_t n) {
-    if (n > left()) return fail(Error::truncated), Bytes();
-    Bytes part = input_->slice(static_cast<std::size_t>(at_ - input_->data()), n);
-    at_ += n;
-    return part;
-  }
-  std::string_view view(std::size_t n) {
-    if (n > left()) return fail(Error::truncated), std::string_view();
-    const std::string_view part(at_, n);
-    at_ += n;
-    return part;
-  }
+  Bytes bytes(std::size_t n);
+  std::string_view view(std::size_t n);
+  // A length, and so many bytes.
+  void text(Bytes& into);
+  void text(std::string& into);
   // Whether a list of so many elements may be made. An element of one byte can take hundreds in memory.
-  bool affords(std::uint64_t count, std::size_t each) {
-    constexpr std::size_t always = 32U << 20U;
-    listed_ += count * each;
-    if (listed_ > always + 8 * input_->size()) fail(Error::overflow);
-    return ok();
-  }
+  bool affords(std::uint64_t count, std::size_t each);
   // Confines reading to the next n bytes; returns the outer end, for leave().
   const char* enter(std::size_t n) {
     const char* const outer = end_;
@@ -270,17 +271,7 @@ class Reader {
   }
 
  private:
-  std::uint64_t long_varint() {
-    std::uint64_t v = 0;
-    for (unsigned shift = 0; shift < 64; shift += 7) {
-      if (at_ == end_) return fail(Error::truncated), 0;
-      const auto byte = static_cast<unsigned char>(*at_++);
-      if (shift == 63 && byte > 1) return fail(Error::overflow), 0;
-      v |= static_cast<std::uint64_t>(byte & 0x7fU) << shift;
-      if ((byte & 0x80U) == 0) return v;
-    }
-    return fail(Error::overflow), 0;
-  }
+  std::uint64_t long_varint();
 
   const Bytes* input_;
   const char* at_;
@@ -292,17 +283,16 @@ class Reader {
 template <class T>
 void read(Reader& in, T& value);
 
-template <std::size_t I = 0, class V>
-void read_alternative(Reader& in, V& value, std::uint64_t tag) {
-  if constexpr (I == std::variant_size_v<V>) {
-    in.fail(Error::bad_tag);
-  } else {
-    if (tag == I) {
-      read(in, value.template emplace<I>());
-    } else {
-      read_alternative<I + 1>(in, value, tag);
-    }
-  }
+template <class T, template <class...> class List, class... Field>
+void read_fields([[maybe_unused]] Reader& in, [[maybe_unused]] T& value, List<Field...> /*fields*/) {
+  ((in.left() != 0 ? read(in, value.*Field::pointer) : void()), ...);
+}
+
+template <class V, std::size_t... I>
+void read_alternative(Reader& in, V& value, std::index_sequence<I...> /*all*/) {
+  const std::uint64_t tag = in.varint();
+  if (tag >= sizeof...(I)) return in.fail(Error::bad_tag);
+  ((tag == I ? read(in, value.template emplace<I>()) : void()), ...);
 }
 
 template <class T>
@@ -337,10 +327,8 @@ void read(Reader& in, T& value) {
     if (v > std::numeric_limits<T>::max() || v < std::numeric_limits<T>::min())
       return in.fail(Error::overflow);
     value = static_cast<T>(v);
-  } else if constexpr (std::is_same_v<T, Bytes>) {
-    value = in.bytes(in.varint());
-  } else if constexpr (std::is_same_v<T, std::string>) {
-    value = std::string(in.view(in.varint()));
+  } else if constexpr (is_text<T>) {
+    in.text(value);
   } else if constexpr (IsVector<T>::value) {
     const auto count = in.varint();
     if (count > in.left()) return in.fail(Error::truncated);  // an element takes at least one byte
@@ -364,72 +352,96 @@ void read(Reader& in, T& value) {
     value.reset();
     if (present == 1) read(in, value.emplace());
   } else if constexpr (IsVariant<T>::value) {
-    read_alternative(in, value, in.varint());
+    read_alternative(in, value, Alternatives<T>());
   } else {
     static_assert(Described<T>, "describe the struct with BOOST_DESCRIBE_STRUCT");
     const char* const outer = in.enter(in.varint());
-    for_each_field<T>([&](auto field) {
-      if (in.ok() && in.left() != 0) read(in, value.*field.pointer);
-    });
+    read_fields(in, value, Fields<T>());
     in.leave(outer);
   }
 }
 
 std::string quote(std::string_view text);  // a JSON string; bytes that are not printable ASCII as \u00XX
 
+// Writes JSON, and the commas in it. Only traces need JSON, so none of this is inline.
+class Json {
+ public:
+  void open(char bracket);
+  void close(char bracket);
+  void key(const char* name);
+  void word(const char* word);
+  void text(std::string_view text);
+  void number(std::uint64_t value);
+  void number(std::int64_t value);
+  void number(double value);
+  [[nodiscard]] std::string take() { return std::move(out_); }
+
+ private:
+  void add(std::string_view value);
+
+  std::string out_;
+  bool comma_due_ = false;
+};
+
 template <class T>
-void json(std::string& out, const T& value) {
+[[gnu::cold]] void json(Json& out, const T& value);
+
+template <class T, template <class...> class List, class... Field>
+void json_fields([[maybe_unused]] Json& out, [[maybe_unused]] const T& value, List<Field...> /*fields*/) {
+  ((out.key(Field::name), json(out, value.*Field::pointer)), ...);
+}
+
+template <class V, std::size_t... I>
+void json_alternative(Json& out, const V& value, std::index_sequence<I...> /*all*/) {
+  ((value.index() == I ? json(out, std::get<I>(value)) : void()), ...);
+}
+
+template <class T>
+void json(Json& out, const T& value) {
   if constexpr (std::is_same_v<T, bool>) {
-    out += value ? "true" : "false";
+    out.word(value ? "true" : "false");
   } else if constexpr (std::is_enum_v<T>) {
     const char* name = nullptr;
     if constexpr (boost::describe::has_describe_enumerators<T>::value)
       name = boost::describe::enum_to_string(value, nullptr);
-    out += name ? quote(name) : std::to_string(static_cast<std::uint64_t>(value));
+    name ? out.text(name) : out.number(static_cast<std::uint64_t>(value));
   } else if constexpr (IsId<T>::value) {
-    out += std::to_string(value.value);
+    out.number(value.value);
   } else if constexpr (std::is_same_v<T, Duration>) {
-    out += std::to_string(value.count());
-  } else if constexpr (std::is_arithmetic_v<T>) {
-    out += std::to_string(value);
-  } else if constexpr (std::is_same_v<T, Bytes>) {
-    out += quote(value.view());
-  } else if constexpr (std::is_same_v<T, std::string>) {
-    out += quote(value);
+    out.number(static_cast<std::int64_t>(value.count()));
+  } else if constexpr (std::is_floating_point_v<T>) {
+    out.number(static_cast<double>(value));
+  } else if constexpr (std::is_unsigned_v<T>) {
+    out.number(static_cast<std::uint64_t>(value));
+  } else if constexpr (std::is_signed_v<T>) {
+    out.number(static_cast<std::int64_t>(value));
+  } else if constexpr (is_text<T>) {
+    out.text({value.data(), value.size()});
   } else if constexpr (IsVector<T>::value) {
-    out += '[';
-    for (std::size_t i = 0; i < value.size(); ++i) {
-      if (i != 0) out += ',';
-      json(out, value[i]);
-    }
-    out += ']';
+    out.open('[');
+    for (const auto& element : value) json(out, element);
+    out.close(']');
   } else if constexpr (IsMap<T>::value) {
-    out += '[';
-    bool first = true;
+    out.open('[');
     for (const auto& [key, mapped] : value) {
-      if (!std::exchange(first, false)) out += ',';
-      out += '[';
+      out.open('[');
       json(out, key);
-      out += ',';
       json(out, mapped);
-      out += ']';
+      out.close(']');
     }
-    out += ']';
+    out.close(']');
   } else if constexpr (IsOptional<T>::value) {
-    value ? json(out, *value) : void(out += "null");
+    value ? json(out, *value) : out.word("null");
   } else if constexpr (IsVariant<T>::value) {
-    std::visit([&](const auto& v) { json(out, v); }, value);
+    json_alternative(out, value, Alternatives<T>());
   } else {
-    out += '{';
-    if constexpr (NamesItself<T>) out += "\"type\":" + quote(T::name);
-    bool first = !NamesItself<T>;
-    for_each_field<T>([&](auto field) {
-      if (!std::exchange(first, false)) out += ',';
-      out += quote(field.name);
-      out += ':';
-      json(out, value.*field.pointer);
-    });
-    out += '}';
+    out.open('{');
+    if constexpr (NamesItself<T>) {
+      out.key("type");
+      out.text(T::name);
+    }
+    json_fields(out, value, Fields<T>());
+    out.close('}');
   }
 }
 
@@ -438,9 +450,9 @@ void json(std::string& out, const T& value) {
 // Messages name themselves in traces by `static constexpr const char* name = "AppendEntries";`.
 template <class T>
 std::string to_json(const T& value) {
-  std::string out;
+  detail::Json out;
   detail::json(out, value);
-  return out;
+  return out.take();
 }
 
 template <class T>
