@@ -15,6 +15,7 @@
 
 #include <boost/mp11/algorithm.hpp>
 
+#include "core/alternatives.h"
 #include "core/byzantine_log.h"
 #include "core/choices.h"
 #include "core/codec.h"
@@ -166,11 +167,9 @@ class WitnessOf : public Witness {
   [[nodiscard]] Bytes forge(Choices& choices, const Bytes& value) const override {
     auto message = codec::generate<Message>(choices);
     if (!value.empty()) {
-      std::visit(
-          [&](auto& m) {
-            if constexpr (requires { m.value = value; }) m.value = value;
-          },
-          message);
+      with_alternative(message, [&](auto& m) {
+        if constexpr (requires { m.value = value; }) m.value = value;
+      });
     }
     return codec::encode(message);
   }

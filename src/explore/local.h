@@ -12,6 +12,7 @@
 
 #include <boost/mp11/algorithm.hpp>
 
+#include "core/alternatives.h"
 #include "core/canonical.h"
 #include "core/effects.h"
 #include "core/entry.h"
@@ -244,7 +245,7 @@ class Local {
     std::erase_if(withheld_, [&](Send<Inner>& send) {
       if (S::waits_for_disk && send.after > durable_) return false;
       if (send.to != self_)
-        std::visit([&](auto& m) { sent.push_back({self_, send.to, std::move(m)}); }, send.message);
+        with_alternative(send.message, [&](auto& m) { sent.push_back({self_, send.to, std::move(m)}); });
       return true;
     });
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/alternatives.h"
 #include "replica/bft/contexts.h"
 
 namespace quorate::replica {
@@ -102,29 +103,29 @@ void Replica::receive(Env& env, NodeId from, const Bytes& bytes) {
   auto frame = codec::decode<Frame>(bytes);
   if (!frame || !guard_.admits(from, *frame)) return;
   changes_.heard_from(from);
-  std::visit(Either{[&](ProtocolFrame& told) { on_frame(env, from, std::move(told)); },
-                    [&](Forward& told) { commands_.on_frame(std::move(told)); },
-                    [&](const ForwardRefused& told) { commands_.on_frame(env, told); },
-                    [&](ForwardReconfigure& told) { changes_.on_frame(env, from, std::move(told)); },
-                    [&](const ForwardTransfer& told) { changes_.on_frame(env, from, told); },
-                    [&](const ForwardAnswer& told) { changes_.on_frame(told); },
-                    [&](SnapshotChunk& told) { on_frame(env, from, std::move(told)); },
-                    [&](const Standing& told) {
-                      guard_.on_frame(env, from, told);
-                      catching_up_.on_frame(env, from, GenerationBegun{told.runs});
-                    },
-                    [&](const AskOffer& told) { guard_.lender().on_frame(env, from, told); },
-                    [&](Offer& told) { guard_.borrower().on_frame(env, from, std::move(told)); },
-                    [&](const SnapshotAck& told) { snapshots_.on_frame(env, from, told); },
-                    [&](const DigestAsk& told) { digests_.on_frame(from, told); },
-                    [&](DigestTold& told) { digests_.on_frame(from, std::move(told)); },
-                    [&](const GenerationBegun& told) { catching_up_.on_frame(env, from, told); },
-                    [&](const AskRest& told) { catching_up_.on_frame(env, from, told); },
-                    [&](Rest& told) {
-                      if (auto rest = catching_up_.on_frame(env, from, std::move(told)))
-                        on(env, std::move(*rest));
-                    }},
-             *frame);
+  with_alternative(*frame,
+                   Either{[&](ProtocolFrame& told) { on_frame(env, from, std::move(told)); },
+                          [&](Forward& told) { commands_.on_frame(std::move(told)); },
+                          [&](const ForwardRefused& told) { commands_.on_frame(env, told); },
+                          [&](ForwardReconfigure& told) { changes_.on_frame(env, from, std::move(told)); },
+                          [&](const ForwardTransfer& told) { changes_.on_frame(env, from, told); },
+                          [&](const ForwardAnswer& told) { changes_.on_frame(told); },
+                          [&](SnapshotChunk& told) { on_frame(env, from, std::move(told)); },
+                          [&](const Standing& told) {
+                            guard_.on_frame(env, from, told);
+                            catching_up_.on_frame(env, from, GenerationBegun{told.runs});
+                          },
+                          [&](const AskOffer& told) { guard_.lender().on_frame(env, from, told); },
+                          [&](Offer& told) { guard_.borrower().on_frame(env, from, std::move(told)); },
+                          [&](const SnapshotAck& told) { snapshots_.on_frame(env, from, told); },
+                          [&](const DigestAsk& told) { digests_.on_frame(from, told); },
+                          [&](DigestTold& told) { digests_.on_frame(from, std::move(told)); },
+                          [&](const GenerationBegun& told) { catching_up_.on_frame(env, from, told); },
+                          [&](const AskRest& told) { catching_up_.on_frame(env, from, told); },
+                          [&](Rest& told) {
+                            if (auto rest = catching_up_.on_frame(env, from, std::move(told)))
+                              on(env, std::move(*rest));
+                          }});
 }
 
 void Replica::on_frame(Env& env, NodeId from, ProtocolFrame&& frame) {
@@ -174,20 +175,19 @@ void Replica::pump(Env& env) {
 }
 
 void Replica::told(Env& env, rl::Event&& event) {
-  std::visit(Either{[&](rl::Committed& told) { on(env, std::move(told)); },
-                    [&](const rl::ReadReady& told) { reads_.confirmed(told); },
-                    [&](const rl::Refused& told) {
-                      if (!reads_.refused(told.id)) changes_.refused(told);
-                    },
-                    [&](const rl::LeaderChanged& told) { on(env, told); },
-                    [&](rl::MembershipChanged& told) { on(std::move(told)); },
-                    [&](const rl::SendSnapshot& told) { snapshots_.send(env, told); },
-                    [&](const rl::Restore& told) {
-                      byzantine() ? guard_.protocol_lacks(told.meta.index) : on(env, told);
-                    },
-                    [&](const rl::Halt& told) { common_.halt(told.reason); },
-                    [&](const rl::Rejoining& told) { on(told); }},
-             event);
+  with_alternative(event, Either{[&](rl::Committed& told) { on(env, std::move(told)); },
+                                 [&](const rl::ReadReady& told) { reads_.confirmed(told); },
+                                 [&](const rl::Refused& told) {
+                                   if (!reads_.refused(told.id)) changes_.refused(told);
+                                 },
+                                 [&](const rl::LeaderChanged& told) { on(env, told); },
+                                 [&](rl::MembershipChanged& told) { on(std::move(told)); },
+                                 [&](const rl::SendSnapshot& told) { snapshots_.send(env, told); },
+                                 [&](const rl::Restore& told) {
+                                   byzantine() ? guard_.protocol_lacks(told.meta.index) : on(env, told);
+                                 },
+                                 [&](const rl::Halt& told) { common_.halt(told.reason); },
+                                 [&](const rl::Rejoining& told) { on(told); }});
 }
 
 void Replica::on(Env& env, rl::Committed&& event) {

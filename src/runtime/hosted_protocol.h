@@ -10,6 +10,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/alternatives.h"
 #include "core/protocol.h"
 #include "runtime/clock.h"
 #include "runtime/node.h"
@@ -69,15 +70,13 @@ class HostedProtocol final : public Participant {
   }
 
   void carry_out(Effect<Bytes, Event> effect) {
-    std::visit(
-        [this](auto& each) {
-          if constexpr (requires { each.after; }) {
-            if (const Ticket after = each.after; after > durable_)
-              return void(gated_.emplace(after, std::move(each)));
-          }
-          this->perform(each);
-        },
-        effect);
+    with_alternative(effect, [this](auto& each) {
+      if constexpr (requires { each.after; }) {
+        if (const Ticket after = each.after; after > durable_)
+          return void(gated_.emplace(after, std::move(each)));
+      }
+      this->perform(each);
+    });
   }
 
   void perform(Send<Bytes>& send) {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/alternatives.h"
 #include "core/codec.h"
 
 namespace quorate::storage::wal {
@@ -143,7 +144,7 @@ void encode_group(WriteBuffer& out, KeyspaceId keyspace, std::span<const Write> 
   writer.varint(writes.size());
   out.advance_to(writer.at());
   for (const auto& write : writes) {
-    std::visit([&](const auto& shape) { encode_write(out, shape); }, write);
+    with_alternative(write, [&](const auto& shape) { encode_write(out, shape); });
   }
 }
 

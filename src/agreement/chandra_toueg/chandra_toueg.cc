@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/alternatives.h"
 #include "quorum/quorum.h"
 
 namespace quorate::chandra_toueg {
@@ -30,7 +31,7 @@ void ChandraToueg::step(Env& env, const Input<Message, Request>& input, Out& out
     detector_->heard(received->from, env.now);  // any message is a sign of life
     if (const auto* parcel = std::get_if<Parcel<Content>>(&received->message)) {
       if (const auto content = links_.receive(received->from, *parcel, out))
-        std::visit([&](const auto& m) { on(env, received->from, m, out); }, *content);
+        with_alternative(*content, [&](const auto& m) { on(env, received->from, m, out); });
     } else if (const auto* receipt = std::get_if<Receipt>(&received->message)) {
       links_.receive(received->from, *receipt);
     } else {
@@ -173,7 +174,7 @@ void ChandraToueg::hear_self(Env& env, Out& out) {
   while (!to_self_.empty()) {
     const Content content = std::move(to_self_.front());
     to_self_.pop_front();
-    std::visit([&](const auto& m) { on(env, settings_.self, m, out); }, content);
+    with_alternative(content, [&](const auto& m) { on(env, settings_.self, m, out); });
   }
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "agreement/paxos/paxos.h"
+#include "core/alternatives.h"
 #include "core/canonical.h"
 #include "explore/bounds.h"
 #include "explore/facts.h"
@@ -79,12 +80,10 @@ struct PaxosSubject {
   }
   static Note note(const Message& message) {
     Note note{{}, static_cast<std::uint8_t>(message.index()), false};
-    std::visit(
-        [&](const auto& m) {
-          if constexpr (requires { m.n; }) note.n = m.n;
-          if constexpr (std::same_as<decltype(m), const paxos::Accepted&>) note.value = m.value.has_value();
-        },
-        message);
+    with_alternative(message, [&](const auto& m) {
+      if constexpr (requires { m.n; }) note.n = m.n;
+      if constexpr (std::same_as<decltype(m), const paxos::Accepted&>) note.value = m.value.has_value();
+    });
     return note;
   }
   template <class M>

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/alternatives.h"
 #include "core/codec.h"
 #include "quorum/quorum.h"
 
@@ -84,7 +85,7 @@ void Paxos::step(Env& env, const In& input, Out& out) {
 }
 
 void Paxos::dispatch(Env& env, NodeId from, const Message& message, Out& out) {
-  std::visit([&](const auto& m) { on(env, from, m, out); }, message);
+  with_alternative(message, [&](const auto& m) { on(env, from, m, out); });
 }
 
 // What a node tells itself counts no earlier than what it tells others: when it is durable.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/alternatives.h"
 #include "core/codec.h"
 
 namespace quorate::paxos_commit {
@@ -47,7 +48,7 @@ void PaxosCommit::start(Env& env, Out& out) {
 
 void PaxosCommit::step(Env& env, const Input<Message, Request>& input, Out& out) {
   if (const auto* received = std::get_if<Receive<Message>>(&input)) {
-    std::visit([&](const auto& m) { on(env, received->from, m, out); }, received->message);
+    with_alternative(received->message, [&](const auto& m) { on(env, received->from, m, out); });
   } else if (std::holds_alternative<TimerFired>(input)) {
     ticking_ = false;
     tick(env, out);
@@ -280,7 +281,7 @@ void PaxosCommit::arm(Env& env, Out& out) {
 
 void PaxosCommit::hear_self(Env& env, Out& out) {
   post_.deliver([&](const Message& message) {
-    std::visit([&](const auto& m) { on(env, settings_.self, m, out); }, message);
+    with_alternative(message, [&](const auto& m) { on(env, settings_.self, m, out); });
   });
 }
 

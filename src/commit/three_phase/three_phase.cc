@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/alternatives.h"
 #include "core/codec.h"
 
 namespace quorate::three_phase {
@@ -34,7 +35,7 @@ void ThreePhase::start(Env& env, Out& out) {
 
 void ThreePhase::step(Env& env, const Input<Message, Request>& input, Out& out) {
   if (const auto* received = std::get_if<Receive<Message>>(&input)) {
-    std::visit([&](const auto& m) { on(env, received->from, m, out); }, received->message);
+    with_alternative(received->message, [&](const auto& m) { on(env, received->from, m, out); });
   } else if (std::holds_alternative<TimerFired>(input)) {
     ticking_ = false;
     tick(env, out);
@@ -236,7 +237,7 @@ void ThreePhase::arm(Env& env, Out& out) {
 
 void ThreePhase::hear_self(Env& env, Out& out) {
   post_.deliver([&](const Message& message) {
-    std::visit([&](const auto& m) { on(env, settings_.self, m, out); }, message);
+    with_alternative(message, [&](const auto& m) { on(env, settings_.self, m, out); });
   });
 }
 

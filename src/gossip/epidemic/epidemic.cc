@@ -6,6 +6,7 @@
 
 #include <xxhash.h>
 
+#include "core/alternatives.h"
 #include "core/codec.h"
 
 namespace quorate::epidemic {
@@ -68,7 +69,7 @@ void Epidemic::start(Env& env, Out& out) {
 
 void Epidemic::step(Env& env, const Input<Message, Request>& input, Out& out) {
   if (const auto* received = std::get_if<Receive<Message>>(&input)) {
-    std::visit([&](const auto& m) { on(env, received->from, m, out); }, received->message);
+    with_alternative(received->message, [&](const auto& m) { on(env, received->from, m, out); });
   } else if (std::holds_alternative<TimerFired>(input)) {
     cycle(env, out);
   } else if (const auto* ask = std::get_if<Ask<Request>>(&input)) {

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "core/alternatives.h"
 #include "core/codec.h"
 
 namespace quorate::swim {
@@ -34,7 +35,7 @@ void Swim::start(Env& env, Out& out) {
 
 void Swim::step(Env& env, const Input<Message, Request>& input, Out& out) {
   if (const auto* received = std::get_if<Receive<Message>>(&input)) {
-    std::visit([&](const auto& m) { on(env, received->from, m, out); }, received->message);
+    with_alternative(received->message, [&](const auto& m) { on(env, received->from, m, out); });
   } else if (const auto* fired = std::get_if<TimerFired>(&input)) {
     if (fired->id == period_timer) next_period(env, out);
     if (fired->id == answer_timer) ask_helpers(env, out);

@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include "core/alternatives.h"
+
 namespace quorate::swim {
 namespace {
 
@@ -53,15 +55,13 @@ class Watcher {
     }
   }
   void sent(NodeId to, const Message& message) {
-    std::visit(
-        [&](const auto& m) {
-          if constexpr (requires { m.updates; }) {
-            for (const Update& update : m.updates) {
-              if (update.node == accused) told_.insert(update.incarnation);
-            }
-          }
-        },
-        message);
+    with_alternative(message, [&](const auto& m) {
+      if constexpr (requires { m.updates; }) {
+        for (const Update& update : m.updates) {
+          if (update.node == accused) told_.insert(update.incarnation);
+        }
+      }
+    });
     const auto* ping = std::get_if<Ping>(&message);
     if (ping != nullptr && to != accused) node_.step(env_, Receive<Message>{to, Ack{ping->number, {}}}, out_);
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/alternatives.h"
 #include "replica/bft/council.h"
 
 namespace quorate::replica {
@@ -43,11 +44,12 @@ class Adapter final : public replicated_log::Protocol {
 
  private:
   void pass_on() {
-    for (auto& effect : inner_->take()) std::visit([this](auto& each) { pass(std::move(each)); }, effect);
+    for (auto& effect : inner_->take())
+      with_alternative(effect, [this](auto& each) { pass(std::move(each)); });
   }
   void pass(Effect<Bytes, Event> effect) { effects_.push_back(std::move(effect)); }
   void pass(Emit<byzantine_log::Event> emit) {
-    std::visit([&](auto& event) { translate(std::move(event), emit.after); }, emit.event);
+    with_alternative(emit.event, [&](auto& event) { translate(std::move(event), emit.after); });
   }
 
   void tell(Event event, Ticket after) { effects_.emplace_back(Emit<Event>{std::move(event), after}); }

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/alternatives.h"
 #include "core/codec.h"
 #include "core/effects.h"
 #include "replog/byzantine/patience.h"
@@ -55,7 +56,7 @@ class Speaker : public Replica {
     } else if (const auto* persisted = std::get_if<Persisted>(&input)) {
       if (persisted->upto <= out.last_ticket()) durable_ = std::max(durable_, persisted->upto);
     } else {
-      std::visit([&](auto& request) { ask(env, request); }, std::get<Ask<Request>>(input).request);
+      with_alternative(std::get<Ask<Request>>(input).request, [&](auto& request) { ask(env, request); });
     }
     settle(c);
   }
@@ -118,10 +119,10 @@ class Speaker : public Replica {
   }
 
   void broadcast_common(Common message) final {
-    std::visit([this](auto& m) { broadcast(std::move(m)); }, message);
+    with_alternative(message, [this](auto& m) { broadcast(std::move(m)); });
   }
   void tell_common(NodeId to, const Common& message) final {
-    std::visit([&](const auto& m) { tell(to, m); }, message);
+    with_alternative(message, [&](const auto& m) { tell(to, m); });
   }
 
   std::vector<Message> own_staged_;

@@ -13,6 +13,7 @@
 #include <gmock/gmock.h>
 
 #include "agreement/paxos/test_cluster.h"
+#include "core/alternatives.h"
 #include "core/byzantine_log.h"
 #include "core/codec.h"
 #include "replog/byzantine/test_keys.h"
@@ -29,7 +30,7 @@ struct TraitorsWorld {
       : cluster(
             seed, faults, [this](NodeId id, Recovered recovered) { return make(id, std::move(recovered)); },
             [this](NodeId id, const rl::Event& event) {
-              std::visit([&](const auto& e) { on(id, e); }, event);
+              with_alternative(event, [&](const auto& e) { on(id, e); });
             }) {
     for (std::uint64_t i = 1; i <= all; ++i) {
       members.members.push_back({NodeId(i), Role::voter, {}});

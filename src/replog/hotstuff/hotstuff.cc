@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "core/alternatives.h"
 #include "replog/byzantine/screen.h"
 
 namespace quorate::hotstuff {
@@ -33,15 +34,13 @@ HotStuff::HotStuff(const byzantine_log::Settings& settings, Options options, Rec
 
 void HotStuff::receive(Context& c, NodeId from, Message&& message) {
   if (from != settings_.self && notary_->knows(from)) source_ = from;
-  std::visit(
-      [&](auto& m) {
-        if constexpr (byzantine::is_common<std::remove_cvref_t<decltype(m)>>) {
-          hear(c.env, from, m);
-        } else {
-          on(c, from, m);
-        }
-      },
-      message);
+  with_alternative(message, [&](auto& m) {
+    if constexpr (byzantine::is_common<std::remove_cvref_t<decltype(m)>>) {
+      hear(c.env, from, m);
+    } else {
+      on(c, from, m);
+    }
+  });
 }
 
 bool HotStuff::only_asks(const Message& message) const {

@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/alternatives.h"
 #include "core/canonical.h"
 #include "core/codec.h"
 #include "explore/applied.h"
@@ -114,11 +115,9 @@ struct MultiPaxosSubject : LogSubject {
   static Note note(const Message& message) {
     using namespace multi_paxos;
     Note note;
-    std::visit(
-        [&](const auto& m) {
-          if constexpr (requires { m.ballot; }) note.round = m.ballot.round.value;
-        },
-        message);
+    with_alternative(message, [&](const auto& m) {
+      if constexpr (requires { m.ballot; }) note.round = m.ballot.round.value;
+    });
     note.answer = std::holds_alternative<Promise>(message) || std::holds_alternative<Accepted>(message) ||
                   std::holds_alternative<HeartbeatReply>(message);
     if (const auto* learned = std::get_if<Learned>(&message)) note.decided = learned->decided;

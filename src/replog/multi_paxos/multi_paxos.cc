@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "core/alternatives.h"
 #include "core/codec.h"
 #include "replog/multi_paxos/configuration.h"
 #include "replog/multi_paxos/records.h"
@@ -99,7 +100,7 @@ void MultiPaxos::step(Env& env, In&& input, Out& out) {
   } else if (auto* durable = std::get_if<Persisted>(&input)) {
     persisted(c, durable->upto);
   } else {
-    std::visit([&](auto& request) { ask(c, request); }, std::get<Ask<Request>>(input).request);
+    with_alternative(std::get<Ask<Request>>(input).request, [&](auto& request) { ask(c, request); });
   }
   if (fault_.empty()) flush(c);
 }
@@ -107,11 +108,9 @@ void MultiPaxos::step(Env& env, In&& input, Out& out) {
 void MultiPaxos::receive(Context& c, NodeId from, Message&& message) {
   if (from.none() || from == settings_.self) return;
   const Epoch known = acceptor_.highest_round();
-  std::visit(
-      [&](auto& m) {
-        if (sound(round_in(m), known)) on(c, from, m);
-      },
-      message);
+  with_alternative(message, [&](auto& m) {
+    if (sound(round_in(m), known)) on(c, from, m);
+  });
 }
 
 void MultiPaxos::fired(Context& c, TimerId timer) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "core/alternatives.h"
 #include "core/codec.h"
 #include "replog/byzantine/screen.h"
 
@@ -35,15 +36,13 @@ Pbft::Pbft(const byzantine_log::Settings& settings, Options options, Recovered r
 }
 
 void Pbft::receive(Context& c, NodeId from, Message&& message) {
-  std::visit(
-      [&](auto& m) {
-        if constexpr (byzantine::is_common<std::remove_cvref_t<decltype(m)>>) {
-          hear(c.env, from, m);
-        } else {
-          on(c, from, m);
-        }
-      },
-      message);
+  with_alternative(message, [&](auto& m) {
+    if constexpr (byzantine::is_common<std::remove_cvref_t<decltype(m)>>) {
+      hear(c.env, from, m);
+    } else {
+      on(c, from, m);
+    }
+  });
 }
 
 void Pbft::settled(Context& c) {

@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/alternatives.h"
 #include "core/canonical.h"
 #include "explore/bounds.h"
 #include "explore/facts.h"
@@ -169,18 +170,16 @@ struct RaftSubject {
   static Note note(const Message& message) {
     Note note;
     note.kind = static_cast<std::uint8_t>(message.index());
-    std::visit(
-        [&](const auto& m) {
-          if constexpr (requires { m.term; }) note.term = m.term.value;
-          if constexpr (requires { m.success; }) note.success = m.success;
-          if constexpr (requires { m.vote_granted; }) note.success = m.vote_granted;
-          if constexpr (requires {
-                          m.success;
-                          m.term;
-                        })
-            note.index = m.index.value;
-        },
-        message);
+    with_alternative(message, [&](const auto& m) {
+      if constexpr (requires { m.term; }) note.term = m.term.value;
+      if constexpr (requires { m.success; }) note.success = m.success;
+      if constexpr (requires { m.vote_granted; }) note.success = m.vote_granted;
+      if constexpr (requires {
+                      m.success;
+                      m.term;
+                    })
+        note.index = m.index.value;
+    });
     return note;
   }
   template <class M>

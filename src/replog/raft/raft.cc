@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/alternatives.h"
 #include "core/codec.h"
 
 namespace quorate::raft {
@@ -132,19 +133,17 @@ void Raft::step(Env& env, In&& input, Out& out) {
   } else if (auto* durable = std::get_if<Persisted>(&input)) {
     persisted(c, durable->upto);
   } else {
-    std::visit([&](auto& request) { ask(c, request); }, std::get<Ask<Request>>(input).request);
+    with_alternative(std::get<Ask<Request>>(input).request, [&](auto& request) { ask(c, request); });
   }
   if (fault_.empty()) flush(c);
 }
 
 void Raft::receive(Context& c, NodeId from, Message&& message) {
   if (from.none() || from == settings_.self) return;
-  std::visit(
-      [&](auto& m) {
-        if (const auto term = term_of(m); term && !plausible(*term)) return;
-        on(c, from, m);
-      },
-      message);
+  with_alternative(message, [&](auto& m) {
+    if (const auto term = term_of(m); term && !plausible(*term)) return;
+    on(c, from, m);
+  });
 }
 
 bool Raft::plausible(Epoch term) const {

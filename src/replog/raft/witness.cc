@@ -2,6 +2,7 @@
 
 #include <type_traits>
 
+#include "core/alternatives.h"
 #include "core/codec.h"
 #include "replog/raft/messages.h"
 #include "replog/raft/raft.h"
@@ -53,11 +54,9 @@ class RaftWitness final : public WitnessOf<Message, HardState, Lost> {
     if (std::holds_alternative<TimeoutNow>(message)) return into.push_back(witness::HandsOver{});
     const auto* canvassed = std::get_if<PreVoteReply>(&message);
     if (canvassed != nullptr && canvassed->vote_granted) return;  // tells the term that was asked about
-    std::visit(
-        [&](const auto& m) {
-          if constexpr (requires { m.term; }) into.emplace_back(witness::Vote{m.term, {}});
-        },
-        message);
+    with_alternative(message, [&](const auto& m) {
+      if constexpr (requires { m.term; }) into.emplace_back(witness::Vote{m.term, {}});
+    });
   }
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/alternatives.h"
 #include "core/codec.h"
 
 namespace quorate::slots {
@@ -10,7 +11,7 @@ namespace {
 constexpr const char* incarnation_key = "incarnation";
 constexpr const char* configurations_key = "configurations";
 // This log has no epochs, so the epoch of a snapshot is free to say that its sender names the configurations
-// ahead of it. The first release sends 1, and names them only afterwards.
+// ahead of it. Release 0.1 sends 1, and names them only afterwards.
 constexpr Epoch foretelling{2};
 
 struct ConfigurationsRecord {  // all decided up to `upto` that matter behind it
@@ -92,7 +93,7 @@ void SlotLog::step(Env& env, const In& input, Out& out) {
   forgive_standing_still(env.now);
   if (const auto* received = std::get_if<Receive<Message>>(&input)) {
     if (received->from == self_ || received->from.none()) return;
-    std::visit([&](const auto& m) { on(env, received->from, m, out); }, received->message);
+    with_alternative(received->message, [&](const auto& m) { on(env, received->from, m, out); });
   } else if (const auto* fired = std::get_if<TimerFired>(&input)) {
     if (fired->id == tick_timer) {
       tick(env, out);
@@ -103,7 +104,7 @@ void SlotLog::step(Env& env, const In& input, Out& out) {
     durable_ = std::max(durable_, persisted->upto);
     instances_.persisted(env, persisted->upto, out);
   } else {
-    std::visit([&](const auto& r) { ask(env, r, out); }, std::get<Ask<Request>>(input).request);
+    with_alternative(std::get<Ask<Request>>(input).request, [&](const auto& r) { ask(env, r, out); });
   }
   advance(env, out);
 }

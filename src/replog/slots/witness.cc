@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/alternatives.h"
 #include "core/codec.h"
 #include "replog/slots/instances.h"
 #include "replog/slots/messages.h"
@@ -100,11 +101,9 @@ class SlotWitness final : public WitnessOf<Message, Value, Configuration> {
   // What the agreement says of itself it says of this slot; its values are those of slots.
   static void place(witness::Pledges& pledges, std::size_t first, Index slot) {
     for (std::size_t i = first; i < pledges.size(); ++i) {
-      std::visit(
-          [&](auto& pledge) {
-            if constexpr (requires { pledge.slot; }) pledge.slot = slot;
-          },
-          pledges[i]);
+      with_alternative(pledges[i], [&](auto& pledge) {
+        if constexpr (requires { pledge.slot; }) pledge.slot = slot;
+      });
       auto* accepted = std::get_if<witness::Accepted>(&pledges[i]);
       if (accepted == nullptr || accepted->payload.empty()) continue;
       if (auto value = codec::decode<Value>(accepted->payload)) {

@@ -13,6 +13,7 @@
 #include <gmock/gmock.h>
 
 #include "agreement/paxos/test_cluster.h"
+#include "core/alternatives.h"
 #include "core/codec.h"
 #include "core/replicated_log.h"
 
@@ -42,7 +43,7 @@ struct LogWorld {
               return make(settings, std::move(recovered));
             },
             [this](NodeId id, const rl::Event& event) {
-              std::visit([&](const auto& e) { on(id, e); }, event);
+              with_alternative(event, [&](const auto& e) { on(id, e); });
             }) {}
 
   struct Node {

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/alternatives.h"
 #include "core/canonical.h"
 #include "core/codec.h"
 #include "explore/applied.h"
@@ -109,11 +110,9 @@ struct ZabSubject : LogSubject {
   }
   static Note note(const Message& message) {
     Note note;
-    std::visit(
-        [&](const auto& m) {
-          if constexpr (requires { m.epoch; }) note.epoch = m.epoch.value;
-        },
-        message);
+    with_alternative(message, [&](const auto& m) {
+      if constexpr (requires { m.epoch; }) note.epoch = m.epoch.value;
+    });
     return note;
   }
   // Of an earlier epoch than its receiver has accepted, durably, it is void; but for what a leader says that

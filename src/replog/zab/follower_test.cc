@@ -1,4 +1,5 @@
 // A follower by itself, one test for each rule.
+#include "core/alternatives.h"
 #include "replog/zab/test_node.h"
 
 namespace quorate::zab {
@@ -267,8 +268,8 @@ TEST(ZabInput, RandomMessagesNeverBreakAnInvariant) {
           Sync{small(), rl::ReadMode::quorum},
           SyncReply{small(), yes(), Index(small())},
       };
-      std::visit([&](const auto& m) { node.receive(NodeId(rng.below(5)), m); },
-                 messages[rng.below(messages.size())]);
+      with_alternative(messages[rng.below(messages.size())],
+                       [&](const auto& m) { node.receive(NodeId(rng.below(5)), m); });
       if (yes()) node.sync();
       if (rng.chance(0.1)) node.fire(TimerId(rng.below(4)));
       node.forget();

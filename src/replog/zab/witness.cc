@@ -2,6 +2,7 @@
 
 #include <type_traits>
 
+#include "core/alternatives.h"
 #include "core/codec.h"
 #include "replog/zab/messages.h"
 #include "replog/zab/zab.h"
@@ -56,15 +57,13 @@ class ZabWitness final : public WitnessOf<Message, AcceptedEpoch, CurrentEpoch, 
       if (resigned->lead) into.emplace_back(witness::HandsOver{});
       return;
     }
-    std::visit(
-        [&](const auto& m) {
-          if constexpr (std::is_same_v<std::decay_t<decltype(m)>, FollowerInfo>) {
-            into.emplace_back(witness::Vote{m.accepted_epoch, {}});
-          } else if constexpr (requires { m.epoch; }) {
-            into.emplace_back(witness::Vote{m.epoch, {}});
-          }
-        },
-        message);
+    with_alternative(message, [&](const auto& m) {
+      if constexpr (std::is_same_v<std::decay_t<decltype(m)>, FollowerInfo>) {
+        into.emplace_back(witness::Vote{m.accepted_epoch, {}});
+      } else if constexpr (requires { m.epoch; }) {
+        into.emplace_back(witness::Vote{m.epoch, {}});
+      }
+    });
   }
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/alternatives.h"
 #include "core/codec.h"
 
 namespace quorate::zab {
@@ -45,21 +46,19 @@ void Zab::step(Env& env, In&& input, Out& out) {
   } else if (auto* durable = std::get_if<Persisted>(&input)) {
     persisted(c, durable->upto);
   } else {
-    std::visit([&](auto& request) { ask(c, request); }, std::get<Ask<Request>>(input).request);
+    with_alternative(std::get<Ask<Request>>(input).request, [&](auto& request) { ask(c, request); });
   }
   if (fault_.empty()) flush(c);
 }
 
 void Zab::receive(Context& c, NodeId from, Message&& message) {
   if (from.none() || from == settings_.self) return;
-  std::visit(
-      [&](auto& m) {
-        if constexpr (requires { m.epoch; }) {
-          if (!plausible(m.epoch)) return;
-        }
-        on(c, from, m);
-      },
-      message);
+  with_alternative(message, [&](auto& m) {
+    if constexpr (requires { m.epoch; }) {
+      if (!plausible(m.epoch)) return;
+    }
+    on(c, from, m);
+  });
 }
 
 bool Zab::plausible(Epoch epoch) const {

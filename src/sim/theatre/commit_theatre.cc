@@ -1,5 +1,6 @@
 // Atomic commit on the stage: "commit NAME [OPTION=VALUE]". Who is asked to vote says yes, unless told to
 // refuse.
+#include "core/alternatives.h"
 #include "sim/theatre/standalone_theatre.h"
 
 namespace quorate::sim {
@@ -37,7 +38,7 @@ class CommitTheatre final : public Staged<ac::Protocol, CommitPart> {
   }
 
   void happened(Actor& a, const ac::Event& event) override {
-    std::visit([&](const auto& e) { on(a, e); }, event);
+    with_alternative(event, [&](const auto& e) { on(a, e); });
   }
   void on(Actor& a, const ac::AskVote& asked) {
     a.part.promised = !a.part.refuses;

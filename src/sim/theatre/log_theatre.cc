@@ -1,6 +1,7 @@
 // Replicated logs on the stage: "protocol NAME".
 #include <fmt/ranges.h>
 
+#include "core/alternatives.h"
 #include "core/witness.h"
 #include "registry/registry.h"
 #include "replica/messages.h"
@@ -60,7 +61,7 @@ class LogTheatre final : public Staged<rl::Protocol, LogPart> {
   }
 
   void happened(Actor& a, const rl::Event& event) override {
-    std::visit([&](const auto& e) { on(a, e); }, event);
+    with_alternative(event, [&](const auto& e) { on(a, e); });
   }
   void on(Actor& a, const rl::Committed& committed) {
     for (const Entry& entry : committed.entries) {

@@ -4,6 +4,7 @@
 #include <memory>
 #include <vector>
 
+#include "core/alternatives.h"
 #include "generate.h"
 #include "replog/byzantine/test_keys.h"
 #include "replog/hotstuff/notary.h"
@@ -30,7 +31,7 @@ template <class T>
 void tamper(Choices& choices, T& value) {
   namespace c = codec::detail;
   if constexpr (c::IsVariant<T>::value) {
-    std::visit([&](auto& alternative) { tamper(choices, alternative); }, value);
+    with_alternative(value, [&](auto& alternative) { tamper(choices, alternative); });
   } else if constexpr (c::IsVector<T>::value) {
     if (value.empty()) return void(value = generate<T>(choices));
     const auto at = value.begin() + static_cast<std::ptrdiff_t>(choices.below(value.size()));
