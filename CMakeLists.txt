@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(quorate VERSION 0.1.0 LANGUAGES C CXX)
+project(quorate VERSION 0.3.0 LANGUAGES C CXX)
 
 option(QUORATE_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(QUORATE_FUZZ "Build the fuzzers of tests/fuzz; needs clang" OFF)
@@ -21,7 +21,8 @@ add_compile_options(-fno-semantic-interposition)
 
 find_program(CCACHE ccache)
 if(CCACHE)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
+  # Without this setting ccache keeps nothing that uses a precompiled header.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
 endif()
 find_program(MOLD mold)
 if(MOLD)
@@ -30,6 +31,7 @@ endif()
 
 include(cmake/quorate.cmake)
 include(cmake/dependencies.cmake)
+include(cmake/precompiled.cmake)
 
 if(PROJECT_IS_TOP_LEVEL)
   add_subdirectory(src)

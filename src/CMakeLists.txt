@@ -1,4 +1,4 @@
-add_library(boost_json STATIC ${PROJECT_SOURCE_DIR}/cmake/boost_json.cc)
+add_library(boost_json STATIC ${PROJECT_SOURCE_DIR}/cmake/compiled_once/boost_json.cc)
 # In dependency order: a folder may use only those above it.
 add_subdirectory(core)
 add_subdirectory(storage)

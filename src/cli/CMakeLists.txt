@@ -21,6 +21,7 @@ quorate_unity(quorate ${program})
 quorate_seldom_runs(quorate)
 target_compile_definitions(quorate PRIVATE QUORATE_VERSION="${PROJECT_VERSION}")
 target_link_libraries(quorate PRIVATE quorate_verbs quorate_server boost_json CLI11::CLI11 fmt::fmt)
+quorate_use_precompiled(quorate)
 # The linker keeps the first copy of each inline function. These optimised copies must come before those of code that
 # seldom runs.
 foreach(hot etcd_model znode_model replica storage etcd_api http runtime net client)

@@ -10,7 +10,7 @@
 namespace quorate::cli {
 namespace {
 
-int hold(Command& command, const std::string& name) {
+int hold_barrier(Command& command, const std::string& name) {
   pb::TxnRequest txn;
   auto* compare = txn.add_compare();
   compare->set_key(name);
@@ -56,9 +56,9 @@ int barrier(std::vector<std::string> args) {
   quorate barrier wait migration && ./start.sh     on any number of machines: returns when it is released
   quorate barrier release migration)");
   std::string name;
-  for (const auto& [verb, help, action] :
-       {std::tuple("hold", "Hold the barrier.", &hold), std::tuple("wait", "Wait for the release.", &wait),
-        std::tuple("release", "Release the barrier.", &release)}) {
+  for (const auto& [verb, help, action] : {std::tuple("hold", "Hold the barrier.", &hold_barrier),
+                                           std::tuple("wait", "Wait for the release.", &wait),
+                                           std::tuple("release", "Release the barrier.", &release)}) {
     command.sub(verb, help, [&command, &name, run = action] { return run(command, name); })
         .add_option("name", name, "the barrier, which is a key")
         ->required();

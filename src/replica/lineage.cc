@@ -17,7 +17,7 @@ const Descriptor* among(std::span<const Descriptor> protocols, std::string_view 
 // A program that gives its protocol no name has but one.
 const Descriptor* nameless(std::span<const Descriptor> protocols) { return among(protocols, ""); }
 
-std::string quoted(std::string_view name) { return "\"" + std::string(name) + "\""; }
+std::string in_quotes(std::string_view name) { return "\"" + std::string(name) + "\""; }
 
 std::string names(std::span<const Descriptor> protocols) {
   std::string all;
@@ -51,14 +51,14 @@ std::expected<Generation, std::string> recorded_generation(const std::map<Record
   }
   if (found.number == 0 && nameless(protocols) != nullptr) return found;
   if (among(protocols, found.protocol) == nullptr) {
-    return std::unexpected("its data is of the protocol " + quoted(found.protocol) +
+    return std::unexpected("its data is of the protocol " + in_quotes(found.protocol) +
                            ", and this program has only " + names(protocols) +
                            ": run the release that the other members run");
   }
   if (configured.empty() || configured == found.protocol || found.ran(std::string(configured))) return found;
-  return std::unexpected("its data is of the protocol " + quoted(found.protocol) +
-                         ", the configuration says " + quoted(configured) +
-                         ": say protocol = " + quoted(found.protocol) +
+  return std::unexpected("its data is of the protocol " + in_quotes(found.protocol) +
+                         ", the configuration says " + in_quotes(configured) +
+                         ": say protocol = " + in_quotes(found.protocol) +
                          ", and change it while the cluster runs (quorate keyspace set)");
 }
 

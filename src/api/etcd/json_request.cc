@@ -41,7 +41,7 @@ std::optional<Integer> integer(std::string_view text) {
   return static_cast<Integer>(number);
 }
 
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
   constexpr std::size_t most = 40;
   return '"' + std::string(text.substr(0, most)) + (text.size() > most ? "...\"" : "\"");
 }
@@ -181,7 +181,7 @@ class Filler {
   // Numbers may come as strings: JavaScript's hold no 64 bits.
   bool set_text(const std::string& text, error_code& error) {
     const auto& field = *levels_.back().field;
-    const auto whole = [&](auto value) { return value ? put(*value) : mistyped(error, quoted(text)); };
+    const auto whole = [&](auto value) { return value ? put(*value) : mistyped(error, in_quotes(text)); };
     switch (field.cpp_type()) {
       case FieldDescriptor::CPPTYPE_INT32: return whole(integer<std::int32_t>(text));
       case FieldDescriptor::CPPTYPE_INT64: return whole(integer<std::int64_t>(text));
@@ -189,11 +189,12 @@ class Filler {
       case FieldDescriptor::CPPTYPE_UINT64: return whole(integer<std::uint64_t>(text));
       case FieldDescriptor::CPPTYPE_ENUM: return set_enum(text, error);
       case FieldDescriptor::CPPTYPE_STRING: break;
-      default: return mistyped(error, quoted(text));
+      default: return mistyped(error, in_quotes(text));
     }
     if (field.type() == FieldDescriptor::TYPE_STRING) return put(text);
     std::string bytes;
-    return decode_base64(text, bytes) ? put(std::move(bytes)) : fail(error, quoted(text) + " is not base64");
+    return decode_base64(text, bytes) ? put(std::move(bytes))
+                                      : fail(error, in_quotes(text) + " is not base64");
   }
 
   bool set_enum(const std::string& text, error_code& error) {
@@ -203,7 +204,7 @@ class Filler {
       return put_enum(*value);
     std::string names;
     for (int i = 0; i < type.value_count(); ++i) names += (i == 0 ? "" : ", ") + type.value(i)->name();
-    return fail(error, quoted(text) + " is none of " + names);
+    return fail(error, in_quotes(text) + " is none of " + names);
   }
 
   bool put_enum(int value) {
