@@ -48,7 +48,7 @@ install(FILES src/quorate/node.h src/quorate/simulate.h src/quorate/state_machin
 
 configure_package_config_file(cmake/quorateConfig.cmake.in ${CMAKE_CURRENT_BINARY_DIR}/quorateConfig.cmake
                               INSTALL_DESTINATION ${QUORATE_INSTALL_PACKAGE})
-write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/quorateConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/quorateConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/quorateConfig.cmake ${CMAKE_CURRENT_BINARY_DIR}/quorateConfigVersion.cmake
               cmake/dependencies.cmake
         DESTINATION ${QUORATE_INSTALL_PACKAGE} COMPONENT library)

@@ -1,5 +1,7 @@
 #include "cli/downgrade.h"
 
+#include <cstdio>
+
 #include <fmt/format.h>
 
 #include "cli/command.h"
@@ -7,20 +9,32 @@
 #include "client/etcd.h"
 
 namespace quorate::cli {
+namespace {
+
+// The cluster has taken this target.
+const char* about_target(const std::string& version) {
+  return version.starts_with("0.2") ? "The target is Quorate 0.2. It takes all data of this release, so "
+                                      "there is nothing to cancel later.\n"
+                                    : "The target is Quorate 0.1.\n";
+}
+
+}  // namespace
 
 int downgrade(std::vector<std::string> args) {
   using Request = client::rpc::pb::DowngradeRequest;
   Command command(
-      "downgrade", "Prepare a cluster to go back to the previous release.",
-      R"(The target is 3.4. The cluster announces etcd's version 3.5, so etcd's tools name the previous release of
-Quorate by the version before that. The way back to etcd itself is 'quorate mirror'.
+      "downgrade", "Prepare a cluster to go back to an earlier release.",
+      R"(The target is a release of Quorate: 0.2 or 0.1. etcd's tools name 0.1 as 3.4, and that works here too.
+The way back to etcd itself is 'quorate mirror'.
 
-While a downgrade is enabled, the cluster refuses what the previous release could not follow. Replace the
-binary of one member at a time. The downgrade stays enabled until it is cancelled.
+Release 0.2 takes all data of this one, so nothing is held back for it. While a downgrade to 0.1 is enabled, the
+cluster refuses what 0.1 could not follow. That lasts until it is cancelled.
+
+Then replace the binary of one member at a time.
 
 EXAMPLES
-  quorate downgrade validate 3.4
-  quorate downgrade enable 3.4
+  quorate downgrade validate 0.2
+  quorate downgrade enable 0.1
   quorate downgrade cancel)");
   Request request;
   const auto add = [&](const char* name, Request::DowngradeAction action, const char* summary) {
@@ -32,12 +46,14 @@ EXAMPLES
       print(command.format() == Format::json
                 ? fmt::format("{{\"version\":{}}}\n", json_string(version))
                 : fmt::format("Downgrade {} success, cluster version {}\n", name, version));
+      if (action != Request::CANCEL) std::fputs(about_target(request.version()), stderr);
       return kOk;
     });
     if (action != Request::CANCEL)
-      app.add_option("version", *request.mutable_version(), "the target")->required();
+      app.add_option("version", *request.mutable_version(), "the release to go back to: 0.2 or 0.1")
+          ->required();
   };
-  add("validate", Request::VALIDATE, "Check that the previous release can take the cluster's data.");
+  add("validate", Request::VALIDATE, "Check that the release can take the cluster's data.");
   add("enable", Request::ENABLE, "Check that, and keep it so.");
   add("cancel", Request::CANCEL, "Allow all features again.");
   return command.run(std::move(args));

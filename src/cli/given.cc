@@ -16,7 +16,7 @@ bool looks_like_a_flag(const std::string& word) {
   return word.size() > 1 && word[0] == '-' && (word[1] == '-' || is_letter(word[1]));
 }
 
-// Whether the word after an option is its value. The first release took `--strict-reconfig-check true`.
+// Whether the word after an option is its value. Release 0.1 took `--strict-reconfig-check true`.
 bool takes(const CLI::Option& option, const std::string& word) {
   if (option.get_items_expected_max() == 0) return word == "true" || word == "false";
   return option.get_items_expected_min() > 0 || !looks_like_a_flag(word);

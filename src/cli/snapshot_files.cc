@@ -18,7 +18,7 @@ std::vector<std::string> known_protocols() {
   return names;
 }
 
-// A file that an earlier release took from a damaged member.
+// A file that release 0.1 took from a damaged member.
 std::string not_whole(const std::string& path, const server::BackupStatus& status) {
   return path + ": it is not whole, for it was taken from a damaged member: " + status.flaw;
 }

@@ -30,7 +30,7 @@ std::span<const ClientVerb> client_verbs() {
       ClientVerb{"snapshot", "save the whole store to a file, restore, status", &snapshot},
       ClientVerb{"import", "take over the data of etcd, or of ZooKeeper", &import_data},
       ClientVerb{"mirror", "follow a running etcd and take over from it, or go back", &mirror},
-      ClientVerb{"downgrade", "go back to the previous release: validate, enable, cancel", &downgrade},
+      ClientVerb{"downgrade", "go back to an earlier release: validate, enable, cancel", &downgrade},
       ClientVerb{"compaction", "discard the history before a revision", &compaction},
       ClientVerb{"defrag", "give freed space back", &defrag},
       ClientVerb{"alarm", "list or disarm alarms", &alarm},

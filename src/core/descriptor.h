@@ -54,7 +54,7 @@ struct Descriptor {
   replicated_log::Rejoin rejoin = nullptr;  // none: a node whose log was damaged can not go on
   Abilities can = {};
   const Witness* witness = nullptr;  // through which it is judged and fuzzed
-  // Whether these are its records, as the first release left them: it did not note whose they are. None: that
+  // Whether these are its records, as release 0.1 left them: it did not note whose they are. None: that
   // release did not have it.
   bool (*wrote)(const std::map<RecordKey, Bytes>& records) = nullptr;
   byzantine_log::Factory make_byzantine = {};  // in the place of `make`, where members may lie

@@ -109,7 +109,7 @@ class Model {
   // it keeps nothing, and is believed.
   [[nodiscard]] virtual std::unique_ptr<storage::Inspection> inspection() const { return nullptr; }
 
-  // abilities() names the features added since the first release. relies_on() names those that the state
+  // abilities() names the features added since release 0.1. relies_on() names those that the state
   // already uses. A member without one of those would compute a different state.
   [[nodiscard]] virtual std::vector<std::string> abilities() const { return {}; }
   [[nodiscard]] virtual std::vector<std::string> relies_on() const { return {}; }

@@ -31,11 +31,11 @@ struct HostedKeyspace {
   std::string name{};
   std::string protocol{};
   std::uint64_t generation = 0;          // so many changes of protocol came before it
-  std::vector<std::string> abilities{};  // of its model, beyond those of the first release
+  std::vector<std::string> abilities{};  // of its model, beyond those of release 0.1
   std::string model{};                   // empty: not told
   friend bool operator==(const HostedKeyspace&, const HostedKeyspace&) = default;
 };
-struct Hosted {  // what a node carries, and could; the first release says nothing of it
+struct Hosted {  // what a node carries, and could; release 0.1 says nothing of it
   std::vector<HostedKeyspace> keyspaces{};
   std::vector<std::string> protocols{};
 };

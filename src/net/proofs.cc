@@ -2,8 +2,8 @@
 //
 //   Hello (nonce)  ->      <-  Challenge (nonce, proof)       Proof  ->      <-  Welcome or Refuse
 //
-// A signature names both ends and who dialled, so a member can not pass on what another signed for it. The
-// first release draws no number, and is welcomed without a key. Whose key is right is for the handler to say.
+// A signature names both ends and who dialled, so a member can not pass on what another signed for it.
+// Release 0.1 draws no number, and is welcomed without a key. Whose key is right is for the handler to say.
 #include <utility>
 
 #include "core/codec.h"

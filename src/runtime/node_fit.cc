@@ -146,7 +146,7 @@ std::optional<std::string> Node::misfit(NodeId peer, const net::Hosted& theirs) 
           keyspace->name(), generation.protocol, here, same->protocol, there);
     }
   }
-  if (others.empty()) return std::nullopt;  // the first release does not say
+  if (others.empty()) return std::nullopt;  // release 0.1 does not say
   const auto only_here = without(own, others);
   const auto only_there = without(others, own);
   if (only_here.empty() || only_there.empty()) return std::nullopt;

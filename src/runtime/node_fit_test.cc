@@ -9,7 +9,7 @@
 namespace quorate::runtime::test {
 namespace {
 
-// Knows commands that the first release does not.
+// Knows commands that release 0.1 does not.
 class Learned final : public models::Model {
  public:
   void open(storage::Engine&) override {}
@@ -111,14 +111,14 @@ TEST_F(FitTest, ACommandWaitsUntilAllMembersKnowIt) {
   EXPECT_TRUE(all_able({.keyspaces = {{"left", "", 0, knows}, {"right", "", 0, knows}}}));
   const auto other = all_able({.keyspaces = {{"left", "", 0, {}}, {"right", "", 0, knows}}});
   EXPECT_THAT(other.error(), testing::HasSubstr("node 2 runs a release that does not have to dance"));
-  EXPECT_FALSE(all_able({})) << "the first release says nothing";
+  EXPECT_FALSE(all_able({})) << "release 0.1 says nothing";
 }
 
 TEST_F(FitTest, AChangeOfProtocolWaitsUntilAllMembersHaveIt) {
   const auto upgrade = testing::HasSubstr("node 2 runs a release that does not have the protocol next");
   net::Hosted other{.keyspaces = {{"left", "", 0, {}}, {"right", "", 0, {}}}, .protocols = {"other"}};
   EXPECT_THAT(change_protocol(other).error(), upgrade);
-  EXPECT_THAT(change_protocol({}).error(), upgrade) << "the first release says nothing";
+  EXPECT_THAT(change_protocol({}).error(), upgrade) << "release 0.1 says nothing";
   other.protocols.emplace_back("next");
   EXPECT_EQ(change_protocol(other).error(), to_string(replica::Failure::invalid)) << "the replica was asked";
 }

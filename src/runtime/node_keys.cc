@@ -1,5 +1,5 @@
-// Which key a peer must prove. Only members of Byzantine keyspaces are held to one: the others may run a
-// release without keys.
+// Which key a peer must prove. Only members of Byzantine keyspaces are held to one: the others may run
+// release 0.1, which has no keys.
 #include <algorithm>
 
 #include <spdlog/spdlog.h>

@@ -196,7 +196,7 @@ Or<void> set_users(const EtcdFlags& flags, Keyspace& keyspace) {
   auto jwt = parse_auth_token(flags.auth_token);
   if (!jwt) return wrong("--auth-token", jwt.error());
   keyspace.jwt = std::move(*jwt);
-  // The first release took any number for these two, as etcd does.
+  // Release 0.1 took any number for these two, as etcd does.
   if (flags.auth_token_ttl != 0)
     keyspace.token_ttl = std::chrono::seconds(std::min<std::uint64_t>(flags.auth_token_ttl, 1'000'000'000));
   keyspace.password_cost = password_cost(flags.bcrypt_cost);

@@ -135,7 +135,7 @@ std::vector<api::etcd::Backend::Carried> EtcdKeyspace::keyspaces() const {
   return all;
 }
 
-std::string EtcdKeyspace::newer_than_previous_release() const {
+std::string EtcdKeyspace::unknown_to_release_0_1() const {
   if (!node_config_.observers.empty()) return "observers";
   for (const auto& configured : node_config_.keyspaces) {
     auto& keyspace = *node_.keyspace(configured.name);

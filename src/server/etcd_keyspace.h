@@ -50,7 +50,7 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
     return node_.known_at(peer_urls, keyspace_);
   }
   [[nodiscard]] std::uint64_t bytes_on_disk() const override { return node_.bytes_on_disk(); }
-  [[nodiscard]] std::string newer_than_previous_release() const override;
+  [[nodiscard]] std::string unknown_to_release_0_1() const override;
   [[nodiscard]] Head head() const override {
     return {node_.id(), keyspace_.leader(), keyspace_.epoch(), keyspace_.learner()};
   }

@@ -103,7 +103,7 @@ std::expected<BackupStatus, std::string> first_format_status(const std::string& 
   return status;
 }
 
-// Opens it; no File where it is in the first release's format.
+// Opens it; no File where it is in release 0.1's format.
 std::expected<std::unique_ptr<storage::File>, std::string> open_snapshot(const std::string& path) {
   auto file = storage::open_to_read(path);
   if (!file) return std::unexpected(file.error().what);

@@ -1,5 +1,5 @@
 // Snapshots, as `quorate snapshot save` and `etcdctl snapshot save` make them, of this server or of etcd:
-// looked at, and made the beginning of a new cluster. Those of the first release have a format of their own.
+// looked at, and made the beginning of a new cluster. Those of release 0.1 have a format of their own.
 // `quorate znode snapshot` writes that format too.
 #pragma once
 
@@ -17,7 +17,7 @@ namespace quorate::server {
 struct BackupStatus {
   std::uint32_t hash = 0;     // of the whole file
   std::int64_t revision = 0;  // the store's
-  std::uint64_t keys = 0;     // all pairs of the file, as etcd counts them; of the first release's: live keys
+  std::uint64_t keys = 0;     // all pairs of the file, as etcd counts them; of release 0.1's: live keys
   std::uint64_t bytes = 0;    // of the file, but for etcd's checksum
   std::string version = {};   // of the format, where the file tells it
   std::string flaw = {};      // what is missing, where it was taken from a damaged member

@@ -1,4 +1,4 @@
-// A whole state of any model as one row of bytes, and back. The first release gave its snapshots so; those of
+// A whole state of any model as one row of bytes, and back. Release 0.1 gave its snapshots so; those of
 // etcd's model are files of etcd's since (models/etcd/exchange).
 //
 //   "QUORATE-SNAPSHOT-1\n"

@@ -10,7 +10,7 @@
 
 namespace quorate::storage::wal {
 
-// 0 where nothing is noted: there is no log yet, or an older release wrote it.
+// 0 where nothing is noted: there is no log yet, or release 0.1 wrote it.
 [[nodiscard]] std::uint64_t noted_newest(const std::vector<std::string>& names);
 
 class NewestNote {

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`quorate downgrade`. The rolling downgrade needs the previous release's binary, so tests/upgrade runs it."""
+"""`quorate downgrade`. The rolling downgrade needs an earlier release's binary, so tests/upgrade runs it."""
 import sys
 
 from cluster import QUORATE, run, stop, wait_for
@@ -13,7 +13,8 @@ def a_downgrade_holds_new_features_back() -> None:
         assert 'version format' in member.verb('downgrade', 'enable', 'old', fails=True)
         assert 'invalid downgrade target' in member.verb('downgrade', 'enable', '3.40', fails=True)
         assert member.verb('downgrade', 'validate', '3.4.0') == 'Downgrade validate success, cluster version 3.5\n'
-        member.verb('downgrade', 'enable', '3.4')
+        assert 'invalid downgrade target' in member.verb('downgrade', 'enable', '0.3', fails=True)
+        member.verb('downgrade', 'enable', '0.1')
         member.kill()
         started([member])
         assert member.call('maintenance/status')['downgradeInfo'] == {'enabled': True, 'targetVersion': '3.4.0'}
@@ -25,7 +26,11 @@ def a_downgrade_holds_new_features_back() -> None:
         member.verb('keyspace', 'set', 'default', '--protocol', 'paxos')
         assert 'a change of protocol' in member.verb('downgrade', 'enable', '3.4', fails=True)
         member.verb('role', 'add', 'r')
+        assert 'release 0.1 can not take' in member.verb('downgrade', 'validate', '0.1', fails=True)
         assert 'users or roles' in member.verb('downgrade', 'validate', '3.4', fails=True)
+        member.verb('downgrade', 'validate', '0.2.0')
+        member.verb('downgrade', 'enable', '0.2')
+        member.verb('role', 'add', 'not-held-back')
         [other] = started(site.members('other'), '--protocol=zab')
         assert 'the protocol zab' in other.verb('downgrade', 'validate', '3.4', fails=True)
 
@@ -40,18 +45,19 @@ def replace(member: Member, program: str, writer: Writer) -> None:
     writer.await_more()
 
 
-def members_go_back_and_forth_under_load(old: str) -> None:
-    for protocol in ('raft', 'paxos'):
+def members_go_back_and_forth_under_load(old: str, release: str, protocols: list[str]) -> None:
+    for protocol in protocols:
         with Site() as site:
             members = started(site.members('n', 3, flags=['--protocol', protocol, '--snapshot-count=100']))
-            members[0].verb('downgrade', 'enable', '3.4')
+            members[0].verb('downgrade', 'enable', release)
             for turn, program in enumerate((old, QUORATE)):
                 for member in members:
                     with Writer(members, f'{turn}/{member.data.name}/') as writer:
                         replace(member, program, writer)
                     assert not writer.missing_at(member)
                     expect_one_state(members)
-            members[0].verb('downgrade', 'cancel')
+            if release == '0.1':
+                members[0].verb('downgrade', 'cancel')
             members[0].enable_users()
 
 

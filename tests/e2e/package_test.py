@@ -39,8 +39,8 @@ def the_example_passes_in_the_simulator() -> None:
     assert said.startswith('20 runs passed'), said
 
 
-def the_example_of_the_first_release_counts_and_the_new_one_takes_over_its_data() -> None:
-    counts(built('tests/fixtures/first-counter'), 'old')
+def the_example_of_release_0_1_counts_and_the_new_one_takes_over_its_data() -> None:
+    counts(built('tests/fixtures/release-0.1-counter'), 'old')
     counts(built('examples/counter'), 'old', start=42)
 
 
@@ -74,9 +74,13 @@ def uses(kind: str, scope: str, names: list[str]) -> str:
     return code
 
 
-def the_installed_headers_offer_the_names_of_the_first_release() -> None:
+def the_installed_headers_offer_the_names_of_each_release() -> None:
+    for release in ('0.1', '0.2'):
+        expect_names(Path(ROOT, 'tests', 'fixtures', f'release-{release}-names.txt'))
+
+
+def expect_names(fixture: Path) -> None:
     code = ['template <class T> T make();']
-    fixture = Path(ROOT, 'tests', 'fixtures', 'first-release-names.txt')
     for number, line in enumerate(fixture.read_text(encoding='utf-8').splitlines(), 1):
         kind, *words = line.split()
         if kind == 'include':
@@ -88,10 +92,17 @@ def the_installed_headers_offer_the_names_of_the_first_release() -> None:
     source = Path(TEMPORARY, 'names.cc')
     source.write_text('\n'.join(code), encoding='utf-8')
     # Without `final`, every class can have an heir that names its members.
-    copy = shutil.copytree(Path(PREFIX, 'include'), Path(TEMPORARY, 'include'))
+    copy = shutil.copytree(Path(PREFIX, 'include'), Path(TEMPORARY, 'include'), dirs_exist_ok=True)
     for path in copy.rglob('*.h'):
         path.write_bytes(re.sub(rb'\b((class|struct) \w+) final\b', rb'\1', path.read_bytes()))
     command(compiler(), '-std=c++23', '-fsyntax-only', f'-I{copy}/quorate', f'-I{copy}', source)
+
+
+def a_project_that_asks_for_an_earlier_release_gets_this_one() -> None:
+    place = Path(tempfile.mkdtemp(dir=TEMPORARY))
+    (place / 'CMakeLists.txt').write_text('cmake_minimum_required(VERSION 3.25)\nproject(other LANGUAGES C CXX)\n'
+                                          'find_package(quorate 0.1 REQUIRED)\n', encoding='utf-8')
+    command('cmake', '-S', place, '-B', place / 'build', '-G', 'Ninja', f'-DCMAKE_PREFIX_PATH={PREFIX}')
 
 
 @functools.cache
@@ -144,10 +155,11 @@ def main():
     try:
         return run([the_example_builds_against_the_installed_package_and_counts,
                     the_example_passes_in_the_simulator,
-                    the_example_of_the_first_release_counts_and_the_new_one_takes_over_its_data,
+                    the_example_of_release_0_1_counts_and_the_new_one_takes_over_its_data,
                     the_package_needs_no_library_of_the_server,
                     the_installed_headers_are_complete_and_hold_no_new_test_double,
-                    the_installed_headers_offer_the_names_of_the_first_release,
+                    the_installed_headers_offer_the_names_of_each_release,
+                    a_project_that_asks_for_an_earlier_release_gets_this_one,
                     the_tree_can_be_a_part_of_another_project])
     finally:
         shutil.rmtree(TEMPORARY, ignore_errors=True)

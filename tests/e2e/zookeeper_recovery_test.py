@@ -56,7 +56,7 @@ def a_snapshot_begins_an_ensemble_of_other_servers() -> None:
         new = Ensemble(folder, DYNAMIC, numbers=[4, 5, 6])
         restore, config = (QUORATE, 'snapshot', 'restore'), f'--config={new.data(4)}.cfg'
         assert 'snapshot has the model zookeeper' in execute(*restore, file, f'--data-dir={folder}/etcd', fails=True)
-        assert 'snapshot has the model etcd' in execute(*restore, f'{ROOT}/tests/fixtures/first-release.snapshot', config, fails=True)
+        assert 'snapshot has the model etcd' in execute(*restore, f'{ROOT}/tests/fixtures/release-0.1.snapshot', config, fails=True)
         assert 'only for the etcd model' in execute(*restore, file, config, '--bump-revision=9', '--mark-compacted', fails=True)
         for n in new.ports:
             execute(*restore, file, f'--config={new.data(n)}.cfg')

@@ -84,8 +84,8 @@ class Backend {
   [[nodiscard]] virtual std::expected<void, std::string> all_able(const std::string& /*ability*/) const {
     return {};
   }
-  // What the node has used that the previous release does not know, in words; empty if there is nothing.
-  [[nodiscard]] virtual std::string newer_than_previous_release() const { return {}; }
+  // What the node has used that release 0.1 does not know, in words; empty if there is nothing.
+  [[nodiscard]] virtual std::string unknown_to_release_0_1() const { return {}; }
   // Further metrics of the node in Prometheus' text form, for /metrics.
   virtual void write_metrics(std::string&) const {}
 };

@@ -11,8 +11,13 @@ namespace {
 
 using etcdserverpb::DowngradeRequest;
 
-// etcd's tools allow one target: the minor version before the cluster's.
-constexpr std::string_view previous_minor = "3.4.";
+// etcd's tools allow one target: the minor version before the announced one. It stands for release 0.1, and
+// members of release 0.2 know that release by this name only.
+constexpr const char* release_0_1_for_etcd = "3.4.0";
+
+bool names(const DowngradeRequest& request, std::string_view minor) {
+  return request.version() == minor || request.version().starts_with(std::string(minor) + ".");
+}
 
 bool downgrading(Core& core) { return !models::etcd::downgrade_target(core.model().published()).empty(); }
 
@@ -24,10 +29,10 @@ bool is_version(const std::string& text) {
 
 Status downgrade_obstacle(Core& core) {
   const std::string what =
-      core.model().users().untouched() ? core.backend().newer_than_previous_release() : "users or roles";
+      core.model().users().untouched() ? core.backend().unknown_to_release_0_1() : "users or roles";
   if (what.empty()) return {};
   return {Code::failed_precondition,
-          "quorate: the previous release can not take this cluster's data, because it has used " + what};
+          "quorate: release 0.1 can not take this cluster's data, because it has used " + what};
 }
 
 Status judge_downgrade(Core& core, const DowngradeRequest& request) {
@@ -36,9 +41,10 @@ Status judge_downgrade(Core& core, const DowngradeRequest& request) {
   if (request.action() == DowngradeRequest::CANCEL)
     return downgrading(core) ? Status() : Status(fault::no_inflight_downgrade);
   if (!is_version(request.version())) return fault::wrong_downgrade_version_format;
-  if (!(request.version() + ".").starts_with(previous_minor)) return fault::invalid_downgrade_target;
+  if (!names(request, "0.2") && !names(request, "0.1") && !names(request, "3.4"))
+    return fault::invalid_downgrade_target;
   if (downgrading(core)) return fault::downgrade_in_process;
-  return downgrade_obstacle(core);
+  return names(request, "0.2") ? Status() : downgrade_obstacle(core);
 }
 
 void confirm_downgrade(Core& core, http::Call& call) {
@@ -58,7 +64,7 @@ void set_target(Core& core, const CallPtr& call, std::string target, std::functi
 }
 
 void enable_downgrade(Core& core, const CallPtr& call) {
-  set_target(core, call, std::string(previous_minor) + "0", [&core, call] {
+  set_target(core, call, release_0_1_for_etcd, [&core, call] {
     // Another client may have added a user between the check and this command.
     const Status late = downgrade_obstacle(core);
     if (late.ok()) return confirm_downgrade(core, *call);
@@ -75,15 +81,17 @@ void answer_downgrade(Core& core, CallPtr call, const Message& message) {
     if (Status refused = judge_downgrade(core, request); !refused.ok())
       return ready->finish(std::move(refused));
     if (request.action() == DowngradeRequest::VALIDATE) return confirm_downgrade(core, *ready);
-    if (request.action() == DowngradeRequest::ENABLE) return enable_downgrade(core, ready);
-    set_target(core, ready, "", [&core, ready] { confirm_downgrade(core, *ready); });
+    if (request.action() == DowngradeRequest::CANCEL)
+      return set_target(core, ready, "", [&core, ready] { confirm_downgrade(core, *ready); });
+    // Release 0.2 knows every command and format of this one, so nothing is held back.
+    names(request, "0.2") ? confirm_downgrade(core, *ready) : enable_downgrade(core, ready);
   });
 }
 
 bool refused_by_downgrade(Core& core, http::Call& call) {
   if (!downgrading(core)) return false;
   call.finish({Code::failed_precondition,
-               "quorate: a downgrade is enabled, and the previous release could not follow this; "
+               "quorate: a downgrade is enabled, and release 0.1 could not follow this; "
                "'quorate downgrade cancel' ends the downgrade"});
   return true;
 }

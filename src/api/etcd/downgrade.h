@@ -1,4 +1,4 @@
-// Maintenance.Downgrade: holds a cluster to what the previous release can follow (docs/guide/upgrade.md).
+// Maintenance.Downgrade: holds a cluster to what an earlier release can follow (docs/guide/upgrade.md).
 #pragma once
 
 #include "api/etcd/core.h"

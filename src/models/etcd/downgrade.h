@@ -1,6 +1,6 @@
-// Whether a downgrade is enabled (docs/guide/upgrade.md).
+// Whether a downgrade to release 0.1 is enabled (docs/guide/upgrade.md).
 //
-// The previous release must apply the command that says so, and reach the same digest. So the target version
+// Release 0.1 must apply the command that says so, and reach the same digest. So the target version
 // is published as the name of node 0, which no member can be.
 #pragma once
 

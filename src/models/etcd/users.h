@@ -68,7 +68,7 @@ class Users {
   [[nodiscard]] std::uint64_t revision() const { return setting_.revision; }
   // Another number after each change, and after load().
   [[nodiscard]] std::uint64_t changes() const { return changes_; }
-  // There never were any: an older release has the same state.
+  // There never were any: release 0.1 has the same state.
   [[nodiscard]] bool untouched() const {
     return users_.empty() && roles_.empty() && setting_ == UsersSetting();
   }

@@ -348,7 +348,7 @@ TEST_F(UsersTest, AreInTheStateOnceThereAreAny) {
   EXPECT_THAT(store.model().relies_on(), IsEmpty());
   EXPECT_EQ(disable(), Error::none);
   EXPECT_EQ(enable(), Error::root_user_missing);
-  EXPECT_EQ(store.model().digest(), without.model().digest()) << "which an older release would come to, too";
+  EXPECT_EQ(store.model().digest(), without.model().digest()) << "which release 0.1 would come to, too";
   begin();
   EXPECT_THAT(store.model().relies_on(), ElementsAre("users"));
   const Bytes digest = store.model().digest();

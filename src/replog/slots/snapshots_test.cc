@@ -109,7 +109,7 @@ TEST(Snapshots, LaterMembersFromAnotherPeerDoNotSpoilOne) {
 TEST(Snapshots, OfAMemberThatLeaves) {
   World world(1, {}, membership_of({1}), 4, 0);
   world.joiner = {n2, n3};
-  world.snapshot_epoch = Epoch(1);  // as the first release sends it
+  world.snapshot_epoch = Epoch(1);  // as release 0.1 sends it
   world.start();
   world.cluster.start(n2);
   world.cluster.start(n3);

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A data directory that the first release left, with the process killed: it is taken up whole, each keyspace with the
+"""A data directory that release 0.1 left, with the process killed: it is taken up whole, each keyspace with the
 protocol that its records show. A snapshot that it saved is restored. Its configuration and its flags are taken."""
 import json
 import os
@@ -18,7 +18,7 @@ import members
 from cluster import QUORATE, ROOT, Gateway, b64, free_port, run, serving, stop, wait_for
 
 TEMPORARY = tempfile.mkdtemp(prefix='quorate-e2e-')
-FIXTURE = os.path.join(ROOT, 'tests', 'fixtures', 'first-release.tar.xz')
+FIXTURE = os.path.join(ROOT, 'tests', 'fixtures', 'release-0.1.tar.xz')
 
 
 def started(folder, protocols):
@@ -63,7 +63,7 @@ def another_protocol_is_refused():
 
 def its_snapshot_is_restored() -> None:
     """The file's history: put k old, put k new, put gone, delete gone, put leased with the lease 7 of an hour."""
-    file = os.path.join(ROOT, 'tests', 'fixtures', 'first-release.snapshot')
+    file = os.path.join(ROOT, 'tests', 'fixtures', 'release-0.1.snapshot')
     status = json.loads(members.execute(QUORATE, 'snapshot', 'status', file, '--json'))
     assert (status['revision'], status['totalKey']) == (6, 2), status
     with members.Site() as site:
@@ -82,7 +82,7 @@ class Setup:
     def __init__(self) -> None:
         self.folder = Path(tempfile.mkdtemp(dir=TEMPORARY))
         self.ports = {f'PORT{i}': free_port() for i in (1, 2, 3, 4)}
-        (self.folder / 'node.toml').write_text(self.filled('first-release.toml'), encoding='utf-8')
+        (self.folder / 'node.toml').write_text(self.filled('release-0.1.toml'), encoding='utf-8')
         (self.folder / 'ca.cnf').write_text('[ca]\ndefault_ca=own\n[own]\ndatabase=revoked\n', encoding='utf-8')
         (self.folder / 'revoked').touch()
         files = certificates.Folder(self.folder)
@@ -94,7 +94,7 @@ class Setup:
         return Template(Path(ROOT, 'tests', 'fixtures', fixture).read_text(encoding='utf-8')).safe_substitute(self.ports)
 
     def commands(self) -> list[list[str]]:
-        common, *lines = re.findall(r'^\w.*', self.filled('first-release-commands.txt').replace('\n ', ''), re.M)
+        common, *lines = re.findall(r'^\w.*', self.filled('release-0.1-commands.txt').replace('\n ', ''), re.M)
         return [shlex.split(line.replace('$COMMON', common.removeprefix('COMMON'))) for line in lines]
 
     def run(self, *words: str) -> 'subprocess.CompletedProcess[str]':
