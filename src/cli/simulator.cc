@@ -1,6 +1,7 @@
 #include "cli/simulator.h"
 
 #include <array>
+#include <cerrno>
 #include <cstdio>
 #include <filesystem>
 
@@ -63,6 +64,7 @@ int become_simulator(const char* verb, std::vector<std::string> words) {
   const std::string path = simulator_path();
   words.insert(words.begin(), path);
   execv(path.c_str(), pointers(words).data());
+  if (errno == ENOENT) execv((path + "-build").c_str(), pointers(words).data());  // only in a checkout
   std::fprintf(stderr,
                "quorate %s: the simulator is a program of its own, and %s is not there.\n"
                "In a checkout, tools/build quorate-sim builds it.\n",
