@@ -18,7 +18,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
 endif()
 if(QUORATE_SANITIZE)
   target_compile_options(quorate_options INTERFACE -fsanitize=${QUORATE_SANITIZE} -fno-omit-frame-pointer
-                         -fno-sanitize-recover=all -O1)
+                         -fno-sanitize-recover=all $<IF:$<BOOL:$<TARGET_PROPERTY:QUORATE_UNOPTIMISED>>,-O0,-O1>)
   target_link_options(quorate_options INTERFACE -fsanitize=${QUORATE_SANITIZE})
 endif()
 
@@ -54,7 +54,10 @@ endfunction()
 # quorate_seldom_runs(target): what reads command lines and configurations, and puts a server together. Making that fast
 # would take a tenth of a first build.
 function(quorate_seldom_runs target)
-  if(NOT QUORATE_SANITIZE)
+  if(QUORATE_SANITIZE)
+    # With a sanitizer's checks, any optimisation doubles the time. Headers are precompiled for optimised code only.
+    set_target_properties(${target} PROPERTIES QUORATE_UNOPTIMISED ON DISABLE_PRECOMPILE_HEADERS ON)
+  else()
     target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-Og>)
   endif()
 endfunction()

@@ -29,6 +29,6 @@ set_target_properties(quorate_etcd_proto PROPERTIES
 target_include_directories(quorate_etcd_proto SYSTEM PUBLIC ${generated_root})
 target_compile_options(quorate_etcd_proto PRIVATE -w)
 if(QUORATE_SANITIZE)
-  target_compile_options(quorate_etcd_proto PRIVATE -fsanitize=${QUORATE_SANITIZE} -fno-omit-frame-pointer)
+  target_compile_options(quorate_etcd_proto PRIVATE -fsanitize=${QUORATE_SANITIZE} -fno-omit-frame-pointer -O0)
 endif()
 target_link_libraries(quorate_etcd_proto PUBLIC protobuf::libprotobuf)
