@@ -42,7 +42,7 @@ Error Implementation::execute(std::string_view command, storage::Transaction& tx
   if (op == Op::alarm) return alarm(request, txn, body_);
   if (op >= Op::user_add && op <= Op::login) return change_users(op, request, txn);
   if (const Error refused = refused_by_alarm(op); refused != Error::none) return refused;
-  Writer writer(state_, txn, sink(), scratch_);
+  Writer writer(state_, txn, sink(), scratch_, census_.get());
   const Error error = execute(op, request, writer, txn);
   finish(writer);
   arena_.Reset();
@@ -57,7 +57,7 @@ Stepwise<Error> Implementation::execute_in_steps(Op op, std::string_view request
   }
   if (const Error refused = refused_by_alarm(op); refused != Error::none) co_return refused;
   pace.spend(Pace::of_a_command);
-  Writer writer(state_, txn, sink(), scratch_);
+  Writer writer(state_, txn, sink(), scratch_, census_.get());
   Error error = Error::malformed;
   if (op == Op::delete_range) error = co_await delete_range(request, writer, pace);
   if (op == Op::txn) error = co_await transaction(request, writer, pace);
@@ -149,7 +149,9 @@ Stepwise<Error> Implementation::transaction(std::string_view request, Writer& wr
   ++activity_.transactions;
   if (alarms_.raised(etcdserverpb::NOSPACE) && has_puts(*parsed)) co_return Error::no_space;
   Effort most(command_rows, command_bytes);
-  const View before{writer.reader(), state_.revision, state_.compacted, &most};
+  View before{writer.reader(), state_.revision, state_.compacted, &most};
+  before.census = census_.get();
+  before.charges_counts = batch_.has_value();
   const Error error = co_await etcd::execute(*parsed, before, leases_, &writer, pace, body_);
   co_return error;
 }
@@ -218,7 +220,7 @@ Stepwise<Error> Implementation::tick(std::string_view request, storage::Transact
   }
   const auto due = leases_.expired(state_.log_time, expiries_per_tick);
   for (const std::int64_t id : due) {
-    Writer writer(state_, txn, sink(), scratch_);
+    Writer writer(state_, txn, sink(), scratch_, census_.get());
     LeaseEnd end(id, writer);
     while (!end.go_on(pace)) co_await Pause(pace);
     leases_.remove(id, state_, txn);

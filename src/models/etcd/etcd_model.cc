@@ -32,6 +32,7 @@ void Implementation::open(storage::Engine& engine) {
   engine_ = &engine;
   state_ = load_state(engine);
   saved_ = visible_ = state_;
+  census_ = std::make_shared<storage::Census>(state_.revision);
   leases_.load(engine);
   alarms_.load(engine);
   nodes_.load(engine);

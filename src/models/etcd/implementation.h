@@ -88,7 +88,7 @@ class Implementation final : public EtcdModel {
  private:
   // queries.cc
   [[nodiscard]] View view(Effort* effort = nullptr) const {
-    return {*engine_, visible_.revision, visible_.compacted, effort, !work_.has_value()};
+    return {*engine_, visible_.revision, visible_.compacted, effort, !work_.has_value(), census_.get()};
   }
   template <class Read>
   [[nodiscard]] LongRead later(Read read) const;
@@ -155,6 +155,7 @@ class Implementation final : public EtcdModel {
   State visible_;  // what readers see: after the last committed(), or what publish_before() tells
   State saved_;    // by the last settle()
   State before_;   // the command at hand
+  std::shared_ptr<storage::Census> census_;  // long reads keep the one of the state that they read
   Leases leases_;
   Alarms alarms_;
   Nodes nodes_;

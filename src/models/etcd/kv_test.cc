@@ -338,13 +338,14 @@ TEST(Range, AnAnswerBeyondTheBoundIsNotHeldInMemory) {
 
 TEST(Range, WhatTakesLongCanBeDoneOnAnotherThread) {
   Replica store;
-  for (int i = 0; i < 3'000; ++i) store.put("k" + std::to_string(10'000 + i), "v");
+  for (int i = 0; i < 6'000; ++i) store.put("k" + std::to_string(10'000 + i), "v");
   pb::RangeRequest request;
   request.set_key("k");
   request.set_range_end("l");
   request.set_limit(500);
   const Result expected = store.model().range(request);
-  Reading reading = store.model().begin_range(request);  // the rest is counted, and that is long
+  store.reopen();
+  Reading reading = store.model().begin_range(request);  // the rest is counted for the first time
   ASSERT_TRUE(std::holds_alternative<LongRead>(reading));
   store.put("k0", "later");
   Result result;
@@ -353,6 +354,7 @@ TEST(Range, WhatTakesLongCanBeDoneOnAnotherThread) {
   request.set_range_end("k10500");
   EXPECT_TRUE(std::holds_alternative<Result>(store.model().begin_range(request)));
   request.set_range_end("k11500");
+  request.set_limit(0);
   EXPECT_TRUE(std::holds_alternative<LongRead>(store.model().begin_range(request)));
 }
 

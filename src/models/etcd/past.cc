@@ -16,10 +16,13 @@ Position position_of(std::string_view live_row) {
 
 // From an event later than `revision` back to the record of `revision`. There is none where the chain ends
 // before, and where it leads to what was compacted.
-std::optional<std::string> follow(const storage::Reader& reader, Position at, std::int64_t revision) {
+std::optional<std::string> follow(const storage::Reader& reader, Position at, std::int64_t revision,
+                                  Effort* effort = nullptr) {
+  constexpr std::size_t of_a_lookup = 4 * Effort::bytes_a_unit;
   std::string row;
   while (at.revision > revision) {
     if (!reader.get(table::history, history_key(at), row)) return std::nullopt;
+    if (effort != nullptr) effort->pass(of_a_lookup + row.size());
     at = decode_event(row).superseded;
   }
   if (at.revision == 0 || !reader.get(table::history, history_key(at), row)) return std::nullopt;
@@ -65,10 +68,12 @@ std::vector<Position> next_versions(const storage::Reader& reader, std::string_v
   return found;
 }
 
-PastScan::PastScan(const storage::Reader& reader, const KeyRange& range, std::int64_t revision)
+PastScan::PastScan(const storage::Reader& reader, const KeyRange& range, std::int64_t revision,
+                   Effort* effort)
     : reader_(reader),
       range_(range),
       revision_(revision),
+      effort_(effort),
       live_(reader.cursor(table::current)),
       marks_(reader.cursor(table::versions)) {
   live_->seek(range_.begin);
@@ -88,7 +93,13 @@ void PastScan::pass() {
 }
 
 void PastScan::settle() {
-  for (choose(); valid() && !existed(); choose()) pass();
+  for (choose(); valid() && !existed(); choose()) {
+    if (effort_ != nullptr) {
+      effort_->pass(Effort::bytes_a_unit + (live_here_ ? live_->value().size() : 0));
+      if (effort_->spent()) return;
+    }
+    pass();
+  }
 }
 
 // Of the next live key and the next one that has landmarks the lesser, or both where they are the same.
@@ -104,8 +115,10 @@ bool PastScan::existed() {
   const Position newest = live_here_ ? position_of(live_->value()) : Position{};
   unchanged_ = live_here_ && newest.revision <= revision_;
   if (unchanged_) return true;
+  if (live_here_ && decode_tail(tail_of(live_->value())).version == 1 && !marked_here_)
+    return false;  // born since
   const Position mark = marked_here_ ? landmark() : Position{};
-  auto tail = follow(reader_, mark.revision != 0 ? mark : newest, revision_);
+  auto tail = follow(reader_, mark.revision != 0 ? mark : newest, revision_, effort_);
   if (!tail) return false;
   tail_ = std::move(*tail);
   return true;

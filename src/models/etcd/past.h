@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "models/etcd/effort.h"
 #include "models/etcd/key_range.h"
 #include "models/etcd/tables.h"
 #include "storage/engine.h"
@@ -34,10 +35,12 @@ std::optional<std::string> read_version(const storage::Reader& reader, std::stri
 // between two landmarks. None if there are none.
 std::vector<Position> next_versions(const storage::Reader& reader, std::string_view key, Position from);
 
-// Walks the records of a range of more than one key in key order, as of an earlier revision.
+// Walks the records of a range of more than one key in key order, as of an earlier revision. What it
+// reads beside them is charged to `effort`, if there is one. Once that is spent, it must not be used any
+// more.
 class PastScan {
  public:
-  PastScan(const storage::Reader& reader, const KeyRange& range, std::int64_t revision);
+  PastScan(const storage::Reader& reader, const KeyRange& range, std::int64_t revision, Effort* effort);
   [[nodiscard]] bool valid() const { return live_here_ || marked_here_; }
   void next();
   [[nodiscard]] std::string_view key() const { return live_here_ ? live_->key() : marked_key_; }
@@ -55,6 +58,7 @@ class PastScan {
   const storage::Reader& reader_;
   const KeyRange& range_;
   std::int64_t revision_;
+  Effort* effort_;
   std::unique_ptr<storage::Cursor> live_;   // in `current`
   std::unique_ptr<storage::Cursor> marks_;  // in `versions`, at rows of marked_key_ unless that is behind
   std::string marked_prefix_;               // empty: no more landmarks in the range

@@ -1,4 +1,6 @@
 // Reads of what is committed, and of leases.
+#include <algorithm>
+
 #include "api/proto/rpc.pb.h"
 #include "core/codec.h"
 #include "models/etcd/audit.h"
@@ -9,10 +11,11 @@ namespace quorate::models::etcd {
 
 namespace {
 
-// What a read may take before it is a long one.
+// What a read may take before it is a long one: a few milliseconds. A page of Kubernetes, 500 objects of some
+// KiB, is quick.
 constexpr std::size_t quick_rows = 1'000;
-constexpr std::size_t quick_bytes = 256U << 10U;
-constexpr std::size_t quick_passed = 1U << 20U;
+constexpr std::size_t quick_bytes = 2U << 20U;
+constexpr std::size_t quick_passed = 4U << 20U;
 
 }  // namespace
 
@@ -36,14 +39,10 @@ Reading Implementation::begin_range(const etcdserverpb::RangeRequest& request) {
   if (const Error error = validate(request); error != Error::none) return answer(error, {});
   if (const Error error = check_revision(request.revision(), view()); error != Error::none)
     return answer(error, {});
-  // What it takes to find an earlier revision is not known before.
-  const bool past = request.revision() > 0 && request.revision() != visible_.revision;
-  if (!past || request.range_end().empty()) {
-    Effort quick(quick_rows, quick_bytes, quick_passed);
-    std::string body;
-    const Error error = read_range(request, view(&quick), body);
-    if (!quick.spent()) return answer(error, std::move(body));
-  }
+  Effort quick(quick_rows, std::min(quick_bytes, most_answer_bytes_), quick_passed);
+  std::string body;
+  const Error error = read_range(request, view(&quick), body);
+  if (!quick.spent()) return answer(error, std::move(body));
   return later(
       [request](const View& then, std::string& answer) { return read_range(request, then, answer); });
 }
@@ -73,7 +72,7 @@ Reading Implementation::begin_read_txn(const etcdserverpb::TxnRequest& request) 
   ++activity_.transactions;
   if (const Error error = validate(request); error != Error::none) return answer(error, {});
   if (has_writes(request)) return answer(Error::malformed, {});
-  Effort quick(quick_rows, quick_bytes, quick_passed);
+  Effort quick(quick_rows, std::min(quick_bytes, most_answer_bytes_), quick_passed);
   std::string body;
   const Error error = etcd::read(request, view(&quick), body);
   if (!quick.spent()) return answer(error, std::move(body));
@@ -143,10 +142,11 @@ std::vector<Alarm> Implementation::alarms() const {
 template <class Read>
 LongRead Implementation::later(Read read) const {
   return [read = std::move(read), engine = engine_->snapshot(), revision = visible_.revision,
-          compacted = visible_.compacted, bytes = most_answer_bytes_, settled = !work_.has_value()] {
+          compacted = visible_.compacted, bytes = most_answer_bytes_, settled = !work_.has_value(),
+          census = census_] {
     Effort most(SIZE_MAX, bytes);
     std::string body;
-    const Error error = read(View{*engine, revision, compacted, &most, settled}, body);
+    const Error error = read(View{*engine, revision, compacted, &most, settled, census.get()}, body);
     if (error != Error::none) body.clear();
     return Result{error, revision, Bytes::adopt(std::move(body))};
   };

@@ -4,6 +4,7 @@
 #include <compare>
 #include <vector>
 
+#include "models/etcd/count.h"
 #include "models/etcd/wire.h"
 
 namespace quorate::models::etcd {
@@ -34,6 +35,16 @@ void append_result(const RangeRequest& request, std::string_view key, std::strin
   Record record = decode_tail(tail);
   record.value = {};
   append_key_value(body, kvs, key, encode_tail(record));
+}
+
+// A body that grows by doubling is copied as often again. Its first records tell how large a page will be.
+void make_room(std::string& body, std::int64_t records, std::int64_t to_come, std::size_t most) {
+  constexpr std::int64_t sample = 16;
+  constexpr std::size_t most_guessed = 4U << 20U;
+  if (records != sample || to_come <= 0) return;
+  const std::size_t each = body.size() / (sample - 1);  // with some to spare
+  const std::size_t guess = each * std::min(static_cast<std::size_t>(to_come), most_guessed);
+  body.reserve(body.size() + std::min({guess, most, most_guessed}));
 }
 
 }  // namespace
@@ -105,6 +116,7 @@ RangeRead::RangeRead(const RangeRequest& request, const View& view, std::string&
       range_(KeyRange::of(request.key(), request.range_end())),
       error_(check_revision(request.revision(), view)) {
   if (!request.count_only() && !Order(request).natural()) best_ = std::make_unique<Heap>(request);
+  if (request.count_only() && range_.kind != KeyRange::Kind::point) stage_ = Stage::count;
 }
 
 RangeRead::~RangeRead() = default;
@@ -112,19 +124,26 @@ RangeRead::~RangeRead() = default;
 bool RangeRead::go_on(Pace& pace) {
   if (error_ != Error::none) return true;
   if (stage_ == Stage::scan && !scan(pace)) return false;
+  if (stage_ == Stage::count && !count_rest(pace)) return false;
   if (stage_ == Stage::sort && !sort(pace)) return false;
   return write(pace);
 }
 
+std::int64_t RangeRead::revision() const {
+  return request_.revision() > 0 ? request_.revision() : view_.revision;
+}
+
+// One match beyond the limit tells that there are more.
+bool RangeRead::wants_more() const { return best_ || request_.limit() <= 0 || matched_ <= request_.limit(); }
+
 // No cursor is kept over a pause: what it stands on may be gone by then.
 bool RangeRead::scan(Pace& pace) {
-  // The newest revision is read where the live keys are, also when asked for by number.
-  const bool newest = request_.revision() <= 0 || request_.revision() == view_.revision;
-  Scan scan(view_.reader, range_, newest ? view_.now() : request_.revision(), &effort_);
+  Scan scan(view_.reader, range_, view_.scanned(revision()), &effort_);
   for (; scan.valid(); scan.next(), ++in_range_) {
-    if (pace.spent()) {
+    if (pace.spent() || !wants_more()) {
       range_.begin = scan.key();
-      return false;
+      if (!wants_more()) stage_ = Stage::count;
+      return stage_ == Stage::count;
     }
     pace.spend(Pace::of_a_row(scan.tail().size()));
     if (!request_.count_only()) take(scan.key(), scan.tail());
@@ -135,19 +154,28 @@ bool RangeRead::scan(Pace& pace) {
   return true;
 }
 
+bool RangeRead::count_rest(Pace& pace) {
+  std::int64_t keys = 0;
+  const bool done = count_keys(view_, revision(), range_, pace, keys);
+  in_range_ += keys;
+  if (view_.charges_counts) effort_.look_at_rows(static_cast<std::size_t>(keys));
+  if (done) stage_ = Stage::sort;
+  return done;
+}
+
 void RangeRead::take(std::string_view key, std::string_view tail) {
   best_ ? take_candidate(key, tail) : take_in_order(key, tail);
 }
 
-// Results in key order go straight into the body; behind the limit, keys are only counted.
+// Results in key order go straight into the body.
 void RangeRead::take_in_order(std::string_view key, std::string_view tail) {
-  if (request_.limit() > 0 && matched_ > request_.limit()) return;
   if (filtered(request_) && !passes(request_, decode_tail(tail))) return;
   ++matched_;
-  if (request_.limit() > 0 && matched_ > request_.limit()) return;
+  if (!wants_more()) return;
   const std::size_t before = body_.size();
   append_result(request_, key, tail, body_);
   effort_.give(body_.size() - before);
+  make_room(body_, matched_, request_.limit() - matched_, effort_.bytes_left());
 }
 
 // Holds no more than the limit in memory, whatever the size of the range; without a limit the result, once.
@@ -226,23 +254,33 @@ Error read_range_part(const RangeRequest& request, const View& view, RangeCursor
   if (const Error error = check_revision(revision, view); error != Error::none) return error;
   KeyRange range = KeyRange::of(request.key(), request.range_end());
   if (!cursor.next.empty()) range.begin = cursor.next;
-  const auto begins_at = body.size();
-  std::size_t units = 0;
-  for (Scan scan(view.reader, range, revision == view.revision ? view.now() : revision); scan.valid();
-       scan.next()) {
-    const bool full = request.limit() > 0 && cursor.taken == request.limit();
-    const bool wanted = !full && !request.count_only();
-    const bool enough = body.size() - begins_at >= max_bytes && body.size() != begins_at;
-    if ((wanted && enough) || units >= units_per_part) {
-      cursor.next = scan.key();
-      return Error::none;
-    }
-    units += Pace::of_a_row(scan.tail().size());
-    if (wanted) {
+  Pace pace(units_per_part);
+  const auto full = [&] { return request.limit() > 0 && cursor.taken == request.limit(); };
+  bool rest = range.kind != KeyRange::Kind::point && (request.count_only() || full());  // is only counted
+  if (!rest) {
+    const auto begins_at = body.size();
+    std::int64_t records = 0;
+    for (Scan scan(view.reader, range, view.scanned(revision)); scan.valid(); scan.next(), ++cursor.seen) {
+      const bool enough = body.size() - begins_at >= max_bytes && body.size() != begins_at;
+      rest = full();
+      if (rest) {
+        range.begin = scan.key();
+        break;
+      }
+      if (enough || pace.spent()) {
+        cursor.next = scan.key();
+        return Error::none;
+      }
+      pace.spend(Pace::of_a_row(scan.tail().size()));
+      if (request.count_only()) continue;
       append_result(request, scan.key(), scan.tail(), body);
       ++cursor.taken;
+      make_room(body, ++records, request.limit() - cursor.taken, max_bytes);
     }
-    ++cursor.seen;
+  }
+  if (rest && !count_keys(view, revision, range, pace, cursor.seen)) {
+    cursor.next = range.begin;
+    return Error::none;
   }
   cursor.done = true;
   if (!request.count_only() && cursor.taken < cursor.seen) wire::append_int(body, more, 1);

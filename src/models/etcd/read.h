@@ -23,8 +23,16 @@ struct View {
   // False while a command is half done: the live keys are those of no revision, and what is now is read from
   // the history.
   bool settled = true;
+  storage::Census* census = nullptr;  // null: keys are counted by reading them
+  // Keys that are only counted are charged to the effort as rows. For results that become part of the state:
+  // they must be those of 0.2, which read every key.
+  bool charges_counts = false;
   // What a Scan is to read for now.
   [[nodiscard]] std::int64_t now() const { return settled ? 0 : revision; }
+  // The newest revision is read where the live keys are, also when asked for by number.
+  [[nodiscard]] std::int64_t scanned(std::int64_t wanted) const {
+    return wanted == revision ? now() : wanted;
+  }
 };
 
 Error validate(const etcdserverpb::RangeRequest& request);
@@ -48,15 +56,17 @@ class RangeRead {
   struct Candidate;
   class Order;
   struct Heap;
-  enum class Stage : std::uint8_t { scan, sort, write };
+  enum class Stage : std::uint8_t { scan, count, sort, write };
 
   bool scan(Pace& pace);
+  bool count_rest(Pace& pace);
   bool sort(Pace& pace);
   bool write(Pace& pace);
   void take(std::string_view key, std::string_view tail);
   void take_in_order(std::string_view key, std::string_view tail);
   void take_candidate(std::string_view key, std::string_view tail);
-  [[nodiscard]] bool limited() const;
+  [[nodiscard]] bool wants_more() const;
+  [[nodiscard]] std::int64_t revision() const;
   void finish();
 
   const etcdserverpb::RangeRequest& request_;

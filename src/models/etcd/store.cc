@@ -60,6 +60,8 @@ void Writer::record(Position at, bool deleted, std::string_view key, const Recor
     state_.live.remove(scratch_.element);
   }
   if (!deleted) state_.live.add(payload);
+  if (census_ != nullptr && deleted != old.empty())
+    deleted ? census_->died(at.revision, key) : census_->born(at.revision, key);
   if (sink_ != nullptr) {
     Change change{at.revision, deleted, std::string(key), event.substr(tail_at), std::nullopt};
     if (!old.empty() && before.mod != at.revision) change.prev.emplace(tail_of(old));
@@ -137,7 +139,7 @@ Scan::Scan(const storage::Reader& reader, KeyRange range, std::int64_t revision,
   if (range_.kind == KeyRange::Kind::point) {
     read_point(reader, revision);
   } else if (revision != 0) {
-    past_ = std::make_unique<PastScan>(reader, range_, revision);
+    past_ = std::make_unique<PastScan>(reader, range_, revision, effort);
   } else {
     cursor_ = reader.cursor(table::current);
     cursor_->seek(range_.begin);
@@ -164,6 +166,15 @@ bool Scan::valid() const {
 
 void Scan::next() {
   if (effort_ != nullptr) effort_->look_at_row(tail().size());
+  move_on();
+}
+
+void Scan::pass() {
+  if (effort_ != nullptr) effort_->pass(Effort::bytes_a_unit + tail().size());
+  move_on();
+}
+
+void Scan::move_on() {
   if (past_) return past_->next();
   if (cursor_) return cursor_->next();
   point_ = false;

@@ -19,6 +19,7 @@
 #include "models/model.h"
 #include "models/pace.h"
 #include "models/set_hash.h"
+#include "storage/census.h"
 #include "storage/engine.h"
 #include "storage/transaction.h"
 
@@ -70,8 +71,9 @@ struct Scratch {
 // The changes of one command: all get the same revision, one above the last, if there are any.
 class Writer {
  public:
-  Writer(State& state, storage::Transaction& txn, ChangeSink sink, Scratch& scratch)
-      : state_(state), txn_(txn), sink_(sink), scratch_(scratch) {}
+  Writer(State& state, storage::Transaction& txn, ChangeSink sink, Scratch& scratch,
+         storage::Census* census = nullptr)
+      : state_(state), txn_(txn), sink_(sink), census_(census), scratch_(scratch) {}
   Writer(const Writer&) = delete;
   Writer& operator=(const Writer&) = delete;
 
@@ -104,6 +106,7 @@ class Writer {
   State& state_;
   storage::Transaction& txn_;
   ChangeSink sink_;
+  storage::Census* census_;
   std::uint32_t subs_ = 0;
   std::uint64_t puts_ = 0;
   std::uint64_t put_bytes_ = 0;
@@ -120,6 +123,7 @@ class Scan {
   Scan& operator=(const Scan&) = delete;
   [[nodiscard]] bool valid() const;
   void next();
+  void pass();  // the same for a row that is only counted: see Effort::pass
   [[nodiscard]] std::string_view key() const;
   [[nodiscard]] std::string_view tail() const;
   [[nodiscard]] std::string_view row() const {
@@ -128,6 +132,7 @@ class Scan {
 
  private:
   void read_point(const storage::Reader& reader, std::int64_t revision);
+  void move_on();
 
   KeyRange range_;
   Effort* effort_;
