@@ -9,6 +9,7 @@ namespace {
 
 constexpr std::size_t copy_below = 2048;       // bytes: cheaper to copy than to hand to writev by itself
 constexpr std::size_t piece_limit = 64 << 10;  // bytes copied into one buffer before the next is begun
+constexpr std::size_t small_frame = 256;
 
 }  // namespace
 
@@ -30,8 +31,11 @@ void Connection::start() {
 bool Connection::send(KeyspaceId keyspace, Bytes payload) {
   if (!open() || closing_) return false;
   const std::size_t size = header_bytes + payload.size();
-  // An empty queue takes any frame, so that none is too large to ever pass.
-  if (queued_bytes_ != 0 && queued_bytes_ + size > max_queued_) {
+  // A queue that is nearly empty takes any frame, so that none is too large to ever pass. A full one has some
+  // room left for heartbeats and their answers.
+  const std::size_t spare = max_queued_ / 64;
+  const std::size_t room = max_queued_ + (size <= small_frame ? 2 * spare : 0);
+  if (queued_bytes_ > spare && queued_bytes_ + size > room) {
     ++traffic_->dropped_frames;
     return false;
   }

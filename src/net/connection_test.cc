@@ -61,5 +61,23 @@ TEST(ConnectionTest, ItsStreamOutlivesWhatIsUnderWay) {
   EXPECT_EQ(owner.told, 0);
 }
 
+TEST(ConnectionTest, AQueueThatLargeFramesHaveFilledTakesHeartbeats) {
+  Asked asked;
+  Nobody owner;
+  constexpr std::size_t most = 1U << 20U;
+  const auto connection = std::make_shared<Connection>(std::make_unique<FakeStream>(asked), owner,
+                                                       std::make_shared<Traffic>(), most);
+  const auto send = [&](std::size_t bytes) {
+    return connection->send(KeyspaceId(1), Bytes::adopt(std::string(bytes, 'x')));
+  };
+  EXPECT_TRUE(send(20));
+  EXPECT_TRUE(send(most - header_bytes));
+  EXPECT_FALSE(send(1000));
+  int heartbeats = 0;
+  while (heartbeats < 10'000 && send(20)) ++heartbeats;
+  EXPECT_GT(heartbeats, 100);
+  EXPECT_LT(heartbeats, 10'000);
+}
+
 }  // namespace
 }  // namespace quorate::net

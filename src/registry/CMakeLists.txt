@@ -7,4 +7,5 @@ quorate_library(standalone
   DEPENDS quorate_agreement quorate_commit quorate_gossip quorate_chain quorate_paxos quorate_pbft
           quorate_hotstuff)
 quorate_test(registry SOURCES registry_test.cc DEPENDS quorate_registry)
+quorate_test(excuse SOURCES ../replog/testing/excuse_test.cc DEPENDS quorate_registry)
 quorate_library(variants SOURCES variants.cc DEPENDS quorate_registry quorate_agreement)

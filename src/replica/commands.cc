@@ -282,7 +282,9 @@ void Commands::expire(const Env& env) {
   for (std::uint64_t number = pending_.first(); number < pending_.end(); ++number) {
     auto* slot = pending_.find(number);
     if (!slot || !slot->sent || slot->queued) continue;
-    const Duration wait = 5 * common_.config.retry_interval * (1U << std::min(slot->repeats, most_doublings));
+    const auto intervals = static_cast<unsigned>(5 + (slot->body.size() >> 20U));  // a large one takes longer
+    const Duration wait =
+        common_.config.retry_interval * (intervals << std::min(slot->repeats, most_doublings));
     if (env.now - slot->sent_at < wait) continue;
     ++slot->repeats;
     requeue(number);

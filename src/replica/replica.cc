@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/alternatives.h"
+#include "core/excuse.h"
 #include "replica/bft/contexts.h"
 
 namespace quorate::replica {
@@ -150,6 +151,8 @@ void Replica::timer(Env& env, TimerId id) {
   if (id == Common::tick_timer) return tick(env);
   if (id == model_timer) return ask_model(env);
   if (id == apply_timer) return apply(env);
+  // A member that may lie could always say that it is busy.
+  if (id == Excuse::timer) return byzantine() ? void() : runner_.step(env, TimerFired{id});
   if (guard_.timer(env, id)) return;
   if (const auto own = common_.lineage.inward(id)) runner_.step(env, TimerFired{*own});
 }

@@ -78,7 +78,10 @@ void Keyspace::receive(NodeId from, const Bytes& frame) {
 }
 
 void Keyspace::timer(TimerId id) {
-  enter([this, id](Env& env) { replica_->timer(env, id); });
+  enter([this, id](Env& env) {
+    if (node_.excused(leader_, env.now)) replica_->timer(env, Excuse::timer);
+    replica_->timer(env, id);
+  });
 }
 
 void Keyspace::persisted(Ticket upto) {
@@ -90,14 +93,21 @@ void Keyspace::checkpoint() {
 }
 
 void Keyspace::propose(Bytes command, replica::Done done, std::uint64_t stream) {
+  node_.weigh(command.size());
   enter([this, command = std::move(command), done = std::move(done), stream](Env& env) mutable {
     replica_->propose(env, std::move(command), std::move(done), stream);
   });
 }
 
+// All reads that waited for one barrier are answered at a stretch, and each may be large.
 void Keyspace::read(replicated_log::ReadMode mode, replica::ReadDone done) {
-  enter(
-      [this, mode, done = std::move(done)](Env& env) mutable { replica_->read(env, mode, std::move(done)); });
+  auto answer = [this, done = std::move(done)](replica::Outcome<Index> outcome) mutable {
+    done(std::move(outcome));
+    node_.tell_if_busy();
+  };
+  enter([this, mode, answer = std::move(answer)](Env& env) mutable {
+    replica_->read(env, mode, std::move(answer));
+  });
 }
 
 void Keyspace::read_from(Index index, replica::ReadDone done) {
@@ -158,7 +168,10 @@ void Keyspace::send(NodeId to, Bytes frame) { node_.send(to, id_, std::move(fram
 void Keyspace::persist(Ticket ticket, std::vector<Write> writes) {
   node_.persist(id_, ticket, std::move(writes));
 }
-void Keyspace::applying() { node_.write_log(); }
+void Keyspace::applying() {
+  node_.write_log();
+  node_.tell_if_busy();
+}
 void Keyspace::set_timer(TimerId id, Instant at) { node_.timers().set({id_, id}, at); }
 void Keyspace::cancel_timer(TimerId id) { node_.timers().cancel({id_, id}); }
 

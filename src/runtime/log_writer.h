@@ -37,7 +37,7 @@ class LogWriter {
   LogWriter(const LogWriter&) = delete;
   LogWriter& operator=(const LogWriter&) = delete;
 
-  void stage(KeyspaceId keyspace, Ticket ticket, std::vector<Write> writes);
+  std::size_t stage(KeyspaceId keyspace, Ticket ticket, std::vector<Write> writes);  // gives their bytes
   // Once a turn: hands over what was staged, or writes it at once. True if `durable` was called.
   bool submit();
   // Before something that takes long: hands over what was staged, unless it is so little that submit() may

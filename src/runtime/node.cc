@@ -289,11 +289,14 @@ void Node::flush_states() {
 // seen before the time-out that it would have prevented.
 void Node::wait_for_input() {
   int taken = 0;
+  load_.next_turn();
   if (!busy_) {
     const auto next = timers_.next();
     taken += static_cast<int>(next ? context_.run_one_until(to_steady(*next)) : context_.run_one());
   }
-  while (taken < completions_per_turn && context_.poll_one() != 0) ++taken;
+  do {
+    tell_if_busy();
+  } while (taken++ < completions_per_turn && context_.poll_one() != 0);
 }
 
 void Node::fire_timers() {
@@ -318,7 +321,7 @@ void Node::end_turn() {
 }
 
 void Node::persist(KeyspaceId keyspace, Ticket ticket, std::vector<Write> writes) {
-  writer_->stage(keyspace, ticket, std::move(writes));
+  weigh(writer_->stage(keyspace, ticket, std::move(writes)));
 }
 
 void Node::flush_state(storage::Engine& engine,

@@ -30,6 +30,7 @@
 #include "core/node_info.h"
 #include "net/address.h"
 #include "net/peers.h"
+#include "runtime/busy.h"
 #include "runtime/identity.h"
 #include "runtime/keys.h"
 #include "runtime/keyspace.h"
@@ -127,7 +128,11 @@ class Node final : private net::PeersHandler {
                                                           const std::string& ability) const;
 
   // For the keyspaces.
-  void send(NodeId to, KeyspaceId keyspace, Bytes frame) { peers_.send(to, keyspace, std::move(frame)); }
+  void send(NodeId to, KeyspaceId keyspace, Bytes frame);
+  void weigh(std::size_t bytes);  // that are about to be handled
+  void tell_if_busy();            // between two pieces of work
+  // Whether the silence of others is excused for a keyspace with this leader.
+  [[nodiscard]] bool excused(NodeId leader, Instant at) const;
   void persist(KeyspaceId keyspace, Ticket ticket, std::vector<Write> writes);
   void write_log() { writer_->hand_over(); }  // at once, not at the end of the turn
   [[nodiscard]] Timers& timers() { return timers_; }
@@ -162,6 +167,9 @@ class Node final : private net::PeersHandler {
   [[nodiscard]] net::Hosted hosted() const override;
   [[nodiscard]] std::optional<std::string> misfit(NodeId peer, const net::Hosted& theirs) const override;
   void met(NodeId peer, const net::Hosted& theirs) override;
+  // node_busy.cc
+  void note_frame(NodeId from, KeyspaceId keyspace, const Bytes& frame);
+  void connection_changed(NodeId peer, bool connected) override;
   // node_keys.cc
   [[nodiscard]] std::optional<std::string> wrong_key(NodeId peer, const std::string& key,
                                                      bool dialled) override;
@@ -197,6 +205,7 @@ class Node final : private net::PeersHandler {
   NodeConfig config_;
   std::shared_ptr<Keys> keys_;
   bool links_unchecked_ = false;  // members or their keys have changed since
+  Busy load_;
   net::Peers peers_;
   Timers timers_;
   std::unique_ptr<storage::Disk> log_disk_;

@@ -50,6 +50,7 @@ void Node::update_peers() {
 void Node::received(NodeId from, KeyspaceId keyspace, Bytes frame) {
   if (std::exchange(links_unchecked_, false) && peers_.check_keys())
     return;  // it may have come by a closed one
+  note_frame(from, keyspace, frame);
   if (const auto found = participants_.find(keyspace); found != participants_.end())
     found->second->receive(from, frame);
 }

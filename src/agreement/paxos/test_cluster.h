@@ -58,6 +58,7 @@ class Cluster {
   std::function<void(NodeId, NodeId, const Bytes&)> on_message;  // told of every delivery
   std::function<bool(NodeId, NodeId, const Bytes&)> drop;        // what it says is lost
   std::function<Duration(const Bytes&)> delay;                   // where set, instead of a random one
+  std::optional<TimerId> before_timers;                          // where set, it is fired before each timer
   std::optional<std::string> broken;                             // the first violated invariant
 
   void start(NodeId id) {
@@ -213,6 +214,7 @@ class Cluster {
                       const auto it = node.timers.find(timer);
                       if (node.life != life || it == node.timers.end() || it->second != mine) return;
                       node.timers.erase(it);
+                      if (before_timers) step(id, TimerFired{*before_timers});
                       step(id, TimerFired{timer});
                     });
   }

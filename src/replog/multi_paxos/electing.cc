@@ -35,6 +35,7 @@ void MultiPaxos::election_due(Context& c) {
     c.out.set_timer(election_timer, election_deadline_);
     return;
   }
+  if (phase_ == Phase::follower && excuse_.covers(bound_until_, c.env.now)) return arm_election(c, patience_);
   // Who stood still has not listened. Others may have stood still with it, the leader among them (a machine
   // that was paused): once, silence counts from now on.
   const bool stood_still = c.env.now - election_deadline_ > settings_.heartbeat;

@@ -18,7 +18,8 @@ void MultiPaxos::tick(Context& c) {
   forgive_standing_still(c.env.now);
   // A leader cut off from its acceptors must not keep clients waiting, nor others from leading.
   if (!heard_by_quorum(c.env.now)) return stand_down(c, NodeId());
-  if (acceptor_.stalled(c.env.now, 3 * settings_.election_timeout)) return hand_over(c);
+  const bool excused = excuse_.covers(c.env.now, c.env.now) && !acceptor_.stalled(c.env.now, Excuse::longest);
+  if (!excused && acceptor_.stalled(c.env.now, 3 * settings_.election_timeout)) return hand_over(c);
   if (transfer_ && c.env.now >= transfer_->deadline) {
     refuse(c, transfer_->id, Refusal::busy);
     transfer_.reset();
@@ -47,7 +48,7 @@ bool MultiPaxos::heard_by_quorum(Instant now) const {
     const Peer* peer = find(id);
     return peer == nullptr ? Instant::min() : peer->heard;
   });
-  return heard + settings_.election_timeout >= now;
+  return heard + settings_.election_timeout >= now || excuse_.covers(heard, now);
 }
 
 // To those that live and have answered nothing since the last tick, or not for an open slot. One that holds

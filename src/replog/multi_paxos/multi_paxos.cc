@@ -121,6 +121,8 @@ void MultiPaxos::fired(Context& c, TimerId timer) {
     if (phase_ == Phase::preparing || phase_ == Phase::leading) tick(c);
   } else if (timer == read_timer) {
     read_timer_fired(c);
+  } else if (timer == Excuse::timer) {
+    excuse_.told(c.env.now);
   }
 }
 

@@ -20,6 +20,7 @@
 
 #include "core/descriptor.h"
 #include "core/effects.h"
+#include "core/excuse.h"
 #include "core/replicated_log.h"
 #include "replog/multi_paxos/acceptor.h"
 #include "replog/multi_paxos/messages.h"
@@ -293,6 +294,7 @@ class MultiPaxos {
   Bond earlier_;  // to a leader before the one it follows: see follow()
   Instant election_deadline_;
   std::optional<Instant> election_timer_at_;
+  Excuse excuse_;
   Duration patience_{};        // how long a silent leader is waited for
   Duration back_off_{};        // between attempts to lead
   bool waited_again_ = false;  // since a leader was heard: this node had stood still, and waited once more

@@ -42,6 +42,7 @@ void Raft::election_due(Context& c) {
     c.out.set_timer(election_timer, election_deadline_);
     return;
   }
+  if (state_ == State::follower && excuse_.covers(leader_heard_, c.env.now)) return arm_election(c, true);
   // Who stood still has not listened. Others may have stood still with it, the leader among them (a machine
   // that was paused): once, silence counts from now on.
   const bool stood_still = c.env.now - election_deadline_ > settings_.heartbeat;

@@ -204,7 +204,7 @@ bool Raft::quorum_heard(Instant now) const {
   const Instant heard = change_ && membership().joint()
                             ? quorum::agreed(membership().outgoing, Instant(), reached)
                             : agreed<Instant>(reached);
-  return heard + settings_.election_timeout >= now;
+  return heard + settings_.election_timeout >= now || excuse_.covers(heard, now);
 }
 
 void Raft::arm_tick(Context& c) {

@@ -158,6 +158,8 @@ void Raft::fired(Context& c, TimerId timer) {
     if (state_ == State::leader) tick(c);
   } else if (timer == read_timer) {
     read_timer_fired(c);
+  } else if (timer == Excuse::timer) {
+    excuse_.told(c.env.now);
   }
 }
 
@@ -274,7 +276,8 @@ void Raft::halt(Context& c, std::string reason) {
 }
 
 bool Raft::disk_stalled(Instant now) const {
-  return !unsettled_.empty() && now - unsettled_.front().since > 3 * settings_.election_timeout;
+  if (unsettled_.empty() || excuse_.covers(unsettled_.front().since, now)) return false;
+  return now - unsettled_.front().since > 3 * settings_.election_timeout;
 }
 
 std::vector<Write> begin_with(const SnapshotMeta& state) { return {SnapshotTaken{state}}; }

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "core/effects.h"
+#include "core/excuse.h"
 #include "core/replicated_log.h"
 #include "quorum/quorum.h"
 #include "replog/raft/log.h"
@@ -310,6 +311,7 @@ class Raft {
   unsigned failed_campaigns_ = 0;
   bool waited_again_ = false;  // since a leader was heard: a time-out came late, and was waited for once more
   Instant leader_heard_ = Instant::min();
+  Excuse excuse_;
   Instant silent_until_ = Instant::min();  // after a restart: promises given before it still bind
   Ticket vote_ticket_;                     // own vote counts once this is durable
   std::map<NodeId, bool> votes_;

@@ -38,13 +38,13 @@ void Omega::take_over(std::uint64_t above) {
 bool Omega::connected(Instant now, NodeId node) const {
   if (node == self_) return true;
   const auto* known = peer(node);
-  return known && known->hears_me && now - known->heard < timeout_;
+  return known && known->hears_me && lives(now, *known);
 }
 
 std::vector<NodeId> Omega::heard_now(Instant now) const {
   std::vector<NodeId> ids;
   for (const auto& [id, peer] : peers_) {
-    if (now - peer.heard < timeout_) ids.push_back(id);
+    if (lives(now, peer)) ids.push_back(id);
   }
   return ids;
 }

@@ -97,6 +97,8 @@ void SlotLog::step(Env& env, const In& input, Out& out) {
   } else if (const auto* fired = std::get_if<TimerFired>(&input)) {
     if (fired->id == tick_timer) {
       tick(env, out);
+    } else if (fired->id == Excuse::timer) {
+      omega_.excuse(env.now);
     } else {
       instances_.timer(env, fired->id, out);
     }

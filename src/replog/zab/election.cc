@@ -45,7 +45,9 @@ void Zab::election_due(Context& c) {
   if (state_ == ServerState::looking) return canvass(c);
   // Hearing from the leader, the common case, costs no effect: the timer is moved when it fires.
   Instant due = leader_heard_ + settings_.election_timeout;
-  if (c.env.now >= due) {
+  if (c.env.now >= due && excuse_.covers(leader_heard_, c.env.now)) {
+    due = c.env.now + settings_.election_timeout;
+  } else if (c.env.now >= due) {
     // Who stood still has not listened. Others may have stood still with it, the leader among them (a machine
     // that was paused): once, silence counts from now on.
     const bool stood_still = c.env.now - timer_due_ > settings_.heartbeat;

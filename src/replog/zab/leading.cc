@@ -95,7 +95,7 @@ bool Zab::quorum_heard(Instant now) const {
   const bool lenient = now < lenient_until_ && membership().joint();
   const Instant heard =
       lenient ? quorum::agreed(membership().outgoing, Instant(), reached) : agreed<Instant>(reached);
-  return heard + settings_.election_timeout >= now;
+  return heard + settings_.election_timeout >= now || excuse_.covers(heard, now);
 }
 
 void Zab::tick(Context& c) {

@@ -69,6 +69,7 @@ void Zab::fired(Context& c, TimerId timer) {
   if (timer == election_timer) return election_due(c);
   if (timer == tick_timer && state_ == ServerState::leading) return tick(c);
   if (timer == read_timer) return read_due(c);
+  if (timer == Excuse::timer) excuse_.told(c.env.now);
 }
 
 // A leader counts its own promise, and its own copy of what it proposes, only here.
@@ -145,7 +146,8 @@ void Zab::halt(Context& c, std::string reason) {
 }
 
 bool Zab::disk_stalled(Instant now) const {
-  return !unsettled_.empty() && now - unsettled_.front().since > 3 * settings_.election_timeout;
+  if (unsettled_.empty() || excuse_.covers(unsettled_.front().since, now)) return false;
+  return now - unsettled_.front().since > 3 * settings_.election_timeout;
 }
 
 std::vector<Write> begin_with(const SnapshotMeta& state) { return {SnapshotTaken{state}}; }

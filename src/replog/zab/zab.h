@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "core/effects.h"
+#include "core/excuse.h"
 #include "core/replicated_log.h"
 #include "quorum/quorum.h"
 #include "replog/zab/history.h"
@@ -352,6 +353,7 @@ class Zab {
   Epoch joined_;          // the leader said that it is in office in this epoch
   bool in_step_ = false;  // its history is a prefix of the leader's
   Instant leader_heard_;
+  Excuse excuse_;
   Instant timer_due_;
   bool waited_again_ = false;  // since it was heard: a time-out came late, and was waited for once more
   std::vector<ForwardedRead> forwarded_;

@@ -1,0 +1,62 @@
+// Which nodes are busy with large requests, so that their heartbeats and answers may be late
+// (docs/adr/0017-a-busy-member-says-so.md). A node sees that of itself early in a turn, and tells its peers.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+
+#include "core/excuse.h"
+#include "core/ids.h"
+#include "core/time.h"
+
+namespace quorate::runtime {
+
+class Busy {
+ public:
+  // Each byte counts as often as it is taken, sent or logged: four times at a leader of three.
+  static constexpr std::size_t many_bytes = 8U << 20U;
+  static constexpr Duration a_mib = 50ms;
+  static constexpr Duration long_turn = 20ms;
+  static constexpr Duration behind_a_long_turn = 1s;
+
+  void next_turn() {
+    bytes_ = 0;
+    begun_.reset();
+  }
+  // This node is about to handle so many bytes. True if it is to look().
+  [[nodiscard]] bool weigh(std::size_t bytes) { return (bytes_ += bytes) >= many_bytes; }
+  // For how long this node is busy, if its peers are to be told.
+  [[nodiscard]] std::optional<Duration> look(Instant now) {
+    if (!begun_) begun_ = now;
+    Duration time = now - *begun_ >= long_turn ? behind_a_long_turn : Duration();
+    if (bytes_ >= many_bytes) time = std::max(time, a_mib * static_cast<std::int64_t>(bytes_ >> 20U));
+    time = std::min(time, Excuse::longest);
+    if (time == Duration() || now + time * 3 / 4 <= own_) return std::nullopt;
+    own_ = now + time;
+    return time;
+  }
+
+  void told(NodeId peer, Duration time, Instant now) {
+    peers_[peer] = std::max(peers_[peer], now + std::clamp(time, Duration(), Excuse::longest));
+  }
+  void gone(NodeId peer) { peers_.erase(peer); }  // a process that has ended is not waited for
+
+  [[nodiscard]] bool is(NodeId peer, Instant now) const {
+    const auto found = peers_.find(peer);
+    return found != peers_.end() && now < found->second;
+  }
+  [[nodiscard]] bool anybody(Instant now) const {
+    return now < own_ || std::ranges::any_of(peers_, [&](const auto& peer) { return now < peer.second; });
+  }
+
+ private:
+  std::size_t bytes_ = 0;         // of this turn
+  std::optional<Instant> begun_;  // its first look
+  Instant own_;                   // until when
+  std::map<NodeId, Instant> peers_;
+};
+
+}  // namespace quorate::runtime
