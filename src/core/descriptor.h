@@ -32,6 +32,7 @@ struct Abilities {
   bool lease_reads = false;  // ReadMode::lease is more than another name of quorum
   bool membership = false;   // Reconfigure changes who takes part
   bool transfer = false;     // TransferLeadership moves it
+  bool excuses = false;      // it knows the timer of core/excuse.h
 };
 
 struct Descriptor;

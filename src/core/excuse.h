@@ -10,7 +10,8 @@ namespace quorate {
 
 class Excuse {
  public:
-  // The host fires this timer, which nobody has set, right before each timer that is due meanwhile.
+  // The host fires this timer, which nobody has set, right before each timer that is due meanwhile. Only a
+  // protocol whose Abilities say so gets it.
   static constexpr TimerId timer{(1ULL << 56U) - 1};
   static constexpr Duration longest = 5s;  // silence that is excused
 

@@ -151,8 +151,10 @@ void Replica::timer(Env& env, TimerId id) {
   if (id == Common::tick_timer) return tick(env);
   if (id == model_timer) return ask_model(env);
   if (id == apply_timer) return apply(env);
-  // A member that may lie could always say that it is busy.
-  if (id == Excuse::timer) return byzantine() ? void() : runner_.step(env, TimerFired{id});
+  if (id == Excuse::timer) {
+    const Descriptor* runs = common_.lineage.find(common_.lineage.now().protocol);
+    return runs != nullptr && runs->can.excuses ? runner_.step(env, TimerFired{id}) : void();
+  }
   if (guard_.timer(env, id)) return;
   if (const auto own = common_.lineage.inward(id)) runner_.step(env, TimerFired{*own});
 }

@@ -31,6 +31,17 @@ void Omega::forgive(Instant now, Duration stood_still) {
   }
 }
 
+void Omega::excuse(Instant now) {
+  if (!excuse_.covers(now, now, timeout_)) excused_since_ = now;
+  excuse_.told(now);
+}
+
+// An excuse does not bring back a peer that had been given up before it.
+bool Omega::lives(Instant now, const Peer& peer) const {
+  if (now - peer.heard < timeout_) return true;
+  return excused_since_ - peer.heard < timeout_ && excuse_.covers(peer.heard, now, timeout_);
+}
+
 void Omega::take_over(std::uint64_t above) {
   if (above < max_priority) priority_ = std::max({priority_, above, highest_seen_}) + 1;
 }

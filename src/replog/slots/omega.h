@@ -39,7 +39,7 @@ class Omega {
   // So long this node stood still, until `now`: that it heard nobody meanwhile says nothing about them. Once
   // for each silence: one that is always late must find out all the same.
   void forgive(Instant now, Duration stood_still);
-  void excuse(Instant now) { excuse_.told(now); }
+  void excuse(Instant now);
   // `ready`: apart from its connections, this node could lead.
   void evaluate(Instant now, const std::vector<NodeId>& voters, bool ready);
 
@@ -57,13 +57,12 @@ class Omega {
   }
 
  private:
-  [[nodiscard]] bool lives(Instant now, const Peer& peer) const {
-    return now - peer.heard < timeout_ || excuse_.covers(peer.heard, now, timeout_);
-  }
+  [[nodiscard]] bool lives(Instant now, const Peer& peer) const;
 
   NodeId self_;
   Duration timeout_;
   Excuse excuse_;
+  Instant excused_since_;
   std::map<NodeId, Peer> peers_;
   std::uint64_t priority_ = 0;
   std::uint64_t highest_seen_ = 0;

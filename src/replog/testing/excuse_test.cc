@@ -59,6 +59,19 @@ TEST_P(Excused, SilenceEndsTheLeaderAtLast) {
   }
 }
 
+TEST_P(Excused, BringsNoLeaderBackThatWasGivenUp) {
+  begin(false);
+  world.isolate(leader, 3);
+  while (std::ranges::any_of(
+      world.nodes, [&](const auto& each) { return each.first != leader && each.second.leader == leader; }))
+    world.cluster.run_for(1ms);
+  world.cluster.before_timers = Excuse::timer;
+  for (int step = 0; step < 1000; ++step) {
+    world.cluster.run_for(1ms);
+    for (const auto& [id, node] : world.nodes) ASSERT_TRUE(id == leader || node.leader != leader) << id.value;
+  }
+}
+
 TEST_P(Excused, SlowDisksKeepTheLeader) {
   begin(true);
   world.cluster.faults.min_sync = world.cluster.faults.max_sync = 2s;
