@@ -4,6 +4,7 @@
 #include <fstream>
 #include <iterator>
 #include <map>
+#include <set>
 
 #include <gmock/gmock.h>
 #include <openssl/sha.h>
@@ -80,6 +81,113 @@ TEST(Bolt, TreesOfAnyDepthComeBack) {
   }
 }
 
+// Expects of a file what bbolt's writer guarantees, and what its other code relies on.
+class Rules {
+ public:
+  explicit Rules(std::string_view file) : file_(file) {
+    const auto meta = read_at<Meta>(file, page_bytes + sizeof(PageHead));
+    tree(meta.root.root);
+    EXPECT_EQ(used_.size() + 3, meta.pages) << "every page is in a tree, but for the metas and the free list";
+  }
+
+ private:
+  struct Seen {  // in one tree
+    std::string_view last_key;
+    std::set<int> depths;  // of its leaves
+  };
+
+  void tree(std::uint64_t root) {
+    Seen seen;
+    walk(root, 0, seen);
+    EXPECT_EQ(seen.depths.size(), 1U);
+  }
+
+  // Gives the page's first key.
+  std::string_view walk(std::uint64_t number, int depth, Seen& seen) {
+    const auto head = read_at<PageHead>(file_, number * page_bytes);
+    const auto page = file_.substr(number * page_bytes, (head.overflow + 1) * page_bytes);
+    for (std::uint64_t i = 0; i <= head.overflow; ++i) EXPECT_TRUE(used_.insert(number + i).second);
+    const bool leaf = head.kind == Kind::leaf;
+    EXPECT_GE(head.count, leaf && depth == 0 ? 0 : 2) << "page " << number;
+    EXPECT_TRUE(head.overflow == 0 || head.count <= 4) << "page " << number << " would have been split";
+    if (leaf) seen.depths.insert(depth);
+    std::string_view first;
+    for (std::size_t i = 0; i < head.count; ++i) {
+      const auto element = page.substr(sizeof(PageHead) + i * sizeof(LeafElement));
+      const auto key = leaf ? pair(element, seen) : child(element, depth, seen);
+      if (i == 0) first = key;
+    }
+    return first;
+  }
+
+  std::string_view pair(std::string_view from, Seen& seen) {
+    const auto element = read_at<LeafElement>(from, 0);
+    const auto key = from.substr(element.position, element.key_bytes);
+    EXPECT_TRUE(seen.last_key < key);
+    if (element.flags == is_bucket) tree(read_at<BucketHead>(from, element.position + key.size()).root);
+    return seen.last_key = key;
+  }
+
+  std::string_view child(std::string_view from, int depth, Seen& seen) {
+    const auto element = read_at<BranchElement>(from, 0);
+    const auto key = from.substr(element.position, element.key_bytes);
+    EXPECT_TRUE(walk(element.page, depth + 1, seen) == key) << "a branch has the first key of each child";
+    return key;
+  }
+
+  std::string_view file_;
+  std::set<std::uint64_t> used_;
+};
+
+// tests/bbolt/run names a folder, and has bbolt itself work on the files.
+void check_rules(const Buckets& buckets, const std::string& name) {
+  SCOPED_TRACE(name);
+  const std::string file = file_of(buckets);
+  const Rules rules(file);
+  EXPECT_TRUE(content_of(file) == buckets);
+  if (const char* folder = std::getenv("QUORATE_BOLT_FILES"))
+    std::ofstream(std::filesystem::path(folder) / name, std::ios::binary) << file;
+}
+
+std::string key_of(std::size_t number, std::size_t bytes) {
+  std::string key = std::to_string(100'000 + number);
+  key.resize(bytes, 'k');
+  return key;
+}
+
+TEST(Bolt, EveryCountOfPairsKeepsTheRules) {
+  struct Shape {
+    std::size_t key_bytes, value_bytes, from, to;
+  };
+  // With etcd's keys of 17 bytes a branch has room for 123 children. Long keys make deep trees of few pairs.
+  for (const auto& [key_bytes, value_bytes, from, to] :
+       {Shape{17, 1'900, 240, 256}, Shape{17, 1'900, 488, 500}, Shape{17, 0, 120, 128},
+        Shape{17, 5'000, 1, 8}, Shape{900, 0, 1, 90}, Shape{1'300, 700, 1, 60}, Shape{2'024, 0, 1, 20},
+        Shape{32'768, 1, 1, 18}}) {
+    Buckets buckets;
+    for (std::size_t count = 1; count <= to && !HasFailure(); ++count) {
+      buckets["key"][key_of(count, key_bytes)] = std::string(value_bytes, 'v');
+      if (count < from) continue;
+      check_rules(buckets, std::to_string(count) + "-keys-of-" + std::to_string(key_bytes) + "-values-of-" +
+                               std::to_string(value_bytes));
+    }
+  }
+}
+
+TEST(Bolt, MixedSizesKeepTheRules) {
+  for (std::uint64_t seed = 1; seed <= 100 && !HasFailure(); ++seed) {
+    Rng rng(seed);
+    const auto size = [&](unsigned most_bits) { return rng.below(2U << rng.below(most_bits)); };
+    Buckets buckets;
+    const auto names = 1 + size(5);
+    for (std::size_t i = size(10) + 1; i-- > 0;) {
+      const auto name = rng.below(names);
+      buckets[key_of(name, 6 + name * 40)][key_of(i, 6 + size(13))] = std::string(size(14), 'v');
+    }
+    check_rules(buckets, "seed-" + std::to_string(seed));
+  }
+}
+
 TEST(Bolt, ManyBucketsAndEmptyOnes) {
   Buckets buckets;
   for (int i = 0; i < 1'000; ++i) buckets["bucket" + std::to_string(i)]["k"] = std::to_string(i);
@@ -87,6 +195,7 @@ TEST(Bolt, ManyBucketsAndEmptyOnes) {
   with_empty["a bucket without anything"];
   EXPECT_TRUE(content_of(file_of(with_empty)) == buckets);
   EXPECT_TRUE(content_of(file_of({})).empty());
+  const Rules rules(file_of(with_empty));
 }
 
 TEST(Bolt, AnotherFileIsToldAndDamageNeverLeadsOutOfIt) {

@@ -3,6 +3,9 @@
 //
 //   const Plan plan = write(rows, nullptr);      // where everything comes to stand
 //   write(rows, take, &plan);
+//
+// As in bbolt's own files, every page but a root leaf has at least two elements. bbolt panics when it merges
+// pages below a branch with one child.
 #pragma once
 
 #include <cstdint>
@@ -23,6 +26,7 @@ struct Plan {
 };
 
 // Takes buckets in the order of their names, and the pairs of each in the order of their keys.
+// No name and no key may be empty.
 class Writer {
  public:
   // `plan`: what finish() gave for the same pairs; null the first time.
@@ -32,17 +36,23 @@ class Writer {
   Plan finish();
 
  private:
-  struct Node {  // of one level of a tree: what will be its next page
-    std::string heads;
-    std::string bytes;  // keys, and values of a leaf
-    std::uint16_t count = 0;
-    std::string first;   // key
-    bool wrote = false;  // a page of this level
+  struct Element {
+    std::uint32_t flags = 0;
+    std::uint32_t key_bytes = 0;
+    std::uint32_t value_bytes = 0;
+    std::uint64_t below = 0;  // the page that a branch points to
   };
-  using Tree = std::vector<Node>;  // from the leaves up
+  struct Level {  // of a tree: what is not written yet
+    std::vector<Element> elements;
+    std::string bytes;        // their keys and values
+    std::size_t fitting = 0;  // so many of them make the next page
+    bool wrote = false;       // a page
+  };
+  using Tree = std::vector<Level>;  // from the leaves up
 
-  void add(Tree& tree, std::size_t level, std::string_view key, std::string_view value, std::uint64_t below);
-  std::uint64_t write_page(Node& node, Kind kind);
+  void add(Tree& tree, std::size_t height, Element element, std::string_view key, std::string_view value);
+  void spill(Tree& tree, std::size_t height, std::size_t count);
+  std::uint64_t write_page(Level& level, std::size_t count, Kind kind);
   std::uint64_t close(Tree& tree);
   void close_bucket();
   void write_head(const Plan* plan);
@@ -53,7 +63,6 @@ class Writer {
   Tree pairs_;
   std::string name_;
   bool open_ = false;
-  std::uint32_t flags_ = 0;  // of the element being added
 };
 
 }  // namespace quorate::storage::bolt
