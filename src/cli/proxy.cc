@@ -57,6 +57,8 @@ int run_proxy(const Command& command, const std::string& listen, const std::stri
               std::size_t max_request_bytes) {
   const auto address = client::parse_endpoint(listen);
   if (!address) throw Failure{kBadArguments, "--listen: " + address.error()};
+  if (!address->path.empty())
+    throw Failure{kBadArguments, "--listen: the proxy takes HOST:PORT, and no Unix socket"};
   if (address->scheme == client::Endpoint::Scheme::https)
     throw Failure{kBadArguments,
                   "--listen: the proxy speaks TLS only to the nodes. Run it beside the application"};

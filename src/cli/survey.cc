@@ -26,13 +26,17 @@ std::optional<std::uint64_t> hex_number(const std::string& text) {
 void ask(const Command& command, Surveyed& one) {
   one.error = "the member has not published its client URLs yet";
   for (const auto& url : one.member.clienturls()) {
-    if (const auto address = client::parse_endpoint(url); !address) {  // a socket file, say
+    if (const auto address = client::parse_endpoint(url); !address) {
       one.error = address.error();
       continue;
     }
     one.endpoint = command.endpoints(url).front();
     auto answer =
         command.connect({*one.endpoint}, moment)->call(client::rpc::status, etcdserverpb::StatusRequest());
+    if (answer && !one.endpoint->path.empty() && answer->header().member_id() != one.member.id()) {
+      one.error = url + " is a socket on another machine";
+      continue;
+    }
     if (answer) {
       one.status = std::move(*answer);
       return;

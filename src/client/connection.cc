@@ -20,6 +20,7 @@ constexpr std::int32_t kConnectionWindow = 16 << 20;
 void Connection::Impl::connect(const Endpoint& endpoint, std::chrono::nanoseconds timeout,
                                std::function<void(Status)> done) {
   authority = endpoint.authority();
+  by_file = !endpoint.path.empty();
   tls_context = endpoint.tls;
   if (tls_context) tls.emplace(*tls_context, endpoint.host);
   connected = std::move(done);
@@ -28,20 +29,21 @@ void Connection::Impl::connect(const Endpoint& endpoint, std::chrono::nanosecond
     const auto self = weak.lock();
     if (self && !error) self->finish_connect("no answer within the dial timeout");
   });
-  connecting =
-      net::Connecting::to_host(io, endpoint.host, static_cast<std::uint16_t>(std::stoul(endpoint.port)),
-                               [self = shared_from_this()](std::expected<tcp::socket, std::string> reached) {
-                                 if (!reached) return self->finish_connect(reached.error());
-                                 self->socket = std::move(*reached);
-                                 self->introduce();
-                               });
+  net::Connected then = [self = shared_from_this()](std::expected<tcp::socket, std::string> reached) {
+    if (!reached) return self->finish_connect(reached.error());
+    self->socket = std::move(*reached);
+    self->introduce();
+  };
+  const auto port = static_cast<std::uint16_t>(std::stoul(endpoint.port));
+  connecting = by_file ? net::Connecting::to_file(io, endpoint.path, std::move(then))
+                       : net::Connecting::to_host(io, endpoint.host, port, std::move(then));
 }
 
 // The kernel takes connections for a process that is frozen or hangs, so that there is one means little
 // before the server's SETTINGS are here.
 void Connection::Impl::introduce() {
   if (!connected) return;
-  socket.set_option(tcp::no_delay(true));
+  if (!by_file) socket.set_option(tcp::no_delay(true));
   socket.non_blocking(true);
   begin_session();
   is_open = true;
@@ -104,7 +106,7 @@ void Connection::Impl::received(std::string_view bytes) {
     }
     bytes = plain;
   } else if (connected && tls::looks_like_tls(bytes)) {
-    return fail("it speaks TLS; use https://" + authority);
+    return fail("it speaks TLS; use " + std::string(by_file ? "unixs://" : "https://") + authority);
   }
   if (!bytes.empty()) {
     receiving = true;

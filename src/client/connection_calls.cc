@@ -67,7 +67,7 @@ CallId Connection::Impl::start(std::string_view path, std::string_view frames, b
   for (const auto& [name, value] : {std::pair<std::string_view, std::string_view>{":method", "POST"},
                                     {":scheme", tls ? "https" : "http"},
                                     {":path", path},
-                                    {":authority", authority},
+                                    {":authority", by_file ? std::string_view("localhost") : authority},
                                     {"content-type", "application/grpc"},
                                     {"te", "trailers"}}) {
     fields[count++] = field(name, value);

@@ -69,6 +69,7 @@ struct Connection::Impl : std::enable_shared_from_this<Connection::Impl> {
   asio::steady_timer timer;
   nghttp2_session* session = nullptr;
   std::string authority;
+  bool by_file = false;  // a Unix socket, whose path is `authority`
   std::shared_ptr<tls::Context> tls_context;
   std::optional<tls::Channel> tls;
   std::string plain;  // decrypted

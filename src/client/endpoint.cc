@@ -4,9 +4,12 @@
 #include <cctype>
 #include <charconv>
 
+#include "net/address.h"
+
 namespace quorate::client {
 
 std::string Endpoint::authority() const {
+  if (!path.empty()) return path;
   return host.find(':') == std::string::npos ? host + ":" + port : "[" + host + "]:" + port;
 }
 
@@ -15,6 +18,11 @@ std::expected<Endpoint, std::string> parse_endpoint(std::string_view text) {
     return std::unexpected("bad endpoint \"" + std::string(text) + "\": " + std::string(why) +
                            "; expected HOST:PORT, for example 127.0.0.1:2379");
   };
+  // As with etcd's clients, "unix" leaves TLS to the other options.
+  if (const auto socket = net::parse_own_address(text); socket && !socket->path.empty()) {
+    const auto secure = socket->tls ? Endpoint::Scheme::https : Endpoint::Scheme::none;
+    return Endpoint{socket->host, "0", std::string(text), secure, nullptr, socket->path};
+  }
   std::string_view rest = text;
   auto scheme = Endpoint::Scheme::none;
   const auto take = [&rest](std::string_view prefix) {

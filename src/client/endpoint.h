@@ -1,4 +1,5 @@
-// Where a server listens: "host:port", "[::1]:port", with or without "http://" or "https://".
+// Where a server listens: "host:port", "[::1]:port", with or without "http://" or "https://". Or a Unix
+// socket, as in net/address.h.
 #pragma once
 
 #include <expected>
@@ -19,6 +20,7 @@ struct Endpoint {
   std::string text;  // as the user wrote it, for messages and tables
   enum class Scheme { none, http, https } scheme = Scheme::none;
   std::shared_ptr<tls::Context> tls{};  // spoken if it is there
+  std::string path{};                   // of a Unix socket
   [[nodiscard]] std::string authority() const;
 };
 

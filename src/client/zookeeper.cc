@@ -19,7 +19,7 @@ constexpr std::size_t longest_frame = 64U << 20U;
 Dialled dial_now(Loop& loop, const Endpoint& endpoint, std::chrono::nanoseconds limit) {
   std::optional<Dialled> done;
   const net::Address address{endpoint.host, static_cast<std::uint16_t>(std::stoul(endpoint.port)),
-                             endpoint.tls != nullptr};
+                             endpoint.tls != nullptr, endpoint.path};
   net::dial(loop.io(), address, std::chrono::duration_cast<std::chrono::milliseconds>(limit), endpoint.tls,
             [&](Dialled dialled) { done = std::move(dialled); });
   loop.run_until([&] { return done.has_value(); });

@@ -48,6 +48,7 @@ std::expected<tcp::acceptor, std::string> open_acceptor(boost::asio::io_context&
 
 std::string to_string(const tcp::endpoint& endpoint) {
   namespace ip = boost::asio::ip;
+  if (endpoint.data()->sa_family == AF_UNIX) return "local:0";
   auto address = endpoint.address();
   if (address.is_v6() && address.to_v6().is_v4_mapped())
     address = ip::make_address_v4(ip::v4_mapped, address.to_v6());

@@ -21,6 +21,17 @@ TEST(Address, SaysWhatIsWrong) {
   }
 }
 
+TEST(Address, OnesOwnMayBeASocketOrHavePortZero) {
+  EXPECT_EQ(parse_own_address("unix://localhost:2379"), (Address{"localhost", 0, false, "localhost:2379"}));
+  EXPECT_EQ(parse_own_address("unixs:///run/q/a.sock"), (Address{"a.sock", 0, true, "/run/q/a.sock"}));
+  EXPECT_EQ(parse_own_address("unix:a.sock"), parse_own_address("unix://a.sock"));
+  EXPECT_EQ(parse_own_address("unix:2379"), (Address{"unix", 2379}));
+  for (const char* text : {"unix://a:1", "unixs:///run/a", "http://[::1]:0"})
+    EXPECT_EQ(to_url(parse_own_address(text).value()), text);
+  for (const char* text : {"unix://", "unix:///run/", "unix:"}) EXPECT_FALSE(parse_own_address(text)) << text;
+  EXPECT_THAT(parse_own_peer_address("unix://a:1").error(), testing::HasSubstr("only clients"));
+}
+
 TEST(Address, IsWrittenAsItIsRead) {
   for (const char* text : {"http://127.0.0.1:7001", "https://[::1]:2380", "http://name:1"}) {
     EXPECT_EQ(to_url(parse_address(text).value()), text);

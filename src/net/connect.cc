@@ -1,12 +1,18 @@
 #include "net/connect.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <sstream>
+#include <system_error>
 #include <utility>
 
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/post.hpp>
+#include <fcntl.h>
+
+#include "net/lookup.h"
+#include "net/socket_file.h"
 
 namespace quorate::net {
 namespace {
@@ -19,7 +25,7 @@ constexpr std::chrono::milliseconds head_start{250};
 }  // namespace
 
 Connecting::Connecting(boost::asio::io_context& context, Connected done)
-    : context_(context), done_(std::move(done)), resolver_(context), timer_(context) {}
+    : context_(context), done_(std::move(done)), looked_up_(context), timer_(context) {}
 
 std::shared_ptr<Connecting> Connecting::to_host(boost::asio::io_context& context, const std::string& host,
                                                 std::uint16_t port, Connected done) {
@@ -27,14 +33,37 @@ std::shared_ptr<Connecting> Connecting::to_host(boost::asio::io_context& context
   const auto literal = boost::asio::ip::make_address(host, not_literal);
   if (!not_literal) return to_any(context, {Tcp::endpoint(literal, port)}, std::move(done));
   const std::shared_ptr<Connecting> self(new Connecting(context, std::move(done)));
-  self->resolver_.async_resolve(host, std::to_string(port),
-                                [self](const error_code& error, const Tcp::resolver::results_type& found) {
-                                  if (error) return self->finish(std::unexpected(error.message()));
-                                  for (const auto& entry : found)
-                                    self->addresses_.push_back(entry.endpoint());
-                                  self->try_next();
-                                });
+  self->look_up(host, port);
   return self;
+}
+
+std::shared_ptr<Connecting> Connecting::to_file(boost::asio::io_context& context, const std::string& path,
+                                                Connected done) {
+  const std::shared_ptr<Connecting> self(new Connecting(context, std::move(done)));
+  self->finish_soon(connect_to_file(context, path));
+  return self;
+}
+
+void Connecting::look_up(const std::string& host, std::uint16_t port) {
+  const auto lookup = Lookup::of(host);
+  if (!lookup) return finish_soon(std::unexpected(lookup.error()));
+  const int own = ::fcntl((*lookup)->descriptor(), F_DUPFD_CLOEXEC, 0);  // others may wait for it too
+  if (own < 0) return finish_soon(std::unexpected(std::generic_category().message(errno)));
+  looked_up_.assign(own);
+  looked_up_.async_wait(boost::asio::posix::stream_descriptor::wait_read,
+                        [self = shared_from_this(), lookup = *lookup, port](const error_code&) {
+                          if (!self->done_) return;
+                          const auto found = lookup->take();
+                          if (!found) return self->finish(std::unexpected(found.error()));
+                          for (const auto& address : *found) self->addresses_.emplace_back(address, port);
+                          self->try_next();
+                        });
+}
+
+void Connecting::finish_soon(std::expected<Tcp::socket, std::string> result) {
+  boost::asio::post(context_, [self = shared_from_this(), result = std::move(result)]() mutable {
+    self->finish(std::move(result));
+  });
 }
 
 std::shared_ptr<Connecting> Connecting::to_any(boost::asio::io_context& context,
@@ -48,7 +77,7 @@ std::shared_ptr<Connecting> Connecting::to_any(boost::asio::io_context& context,
 void Connecting::cancel() {
   error_code ignored;
   done_ = nullptr;
-  resolver_.cancel();
+  looked_up_.close(ignored);
   timer_.cancel();
   for (auto& socket : sockets_) socket.close(ignored);
 }

@@ -13,6 +13,7 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/steady_timer.hpp>
 
 namespace quorate::net {
@@ -30,12 +31,17 @@ class Connecting : public std::enable_shared_from_this<Connecting> {
   static std::shared_ptr<Connecting> to_any(boost::asio::io_context& context,
                                             std::vector<boost::asio::ip::tcp::endpoint> addresses,
                                             Connected done);
+  // A Unix socket, as net/socket_file.h gives it.
+  static std::shared_ptr<Connecting> to_file(boost::asio::io_context& context, const std::string& path,
+                                             Connected done);
   void cancel();
 
  private:
   using Tcp = boost::asio::ip::tcp;
 
   Connecting(boost::asio::io_context& context, Connected done);
+  void look_up(const std::string& host, std::uint16_t port);
+  void finish_soon(std::expected<Tcp::socket, std::string> result);
   void try_next();
   void tried(const Tcp::endpoint& address, Tcp::socket& socket, const boost::system::error_code& error);
   void finish(std::expected<Tcp::socket, std::string> result);
@@ -43,7 +49,7 @@ class Connecting : public std::enable_shared_from_this<Connecting> {
 
   boost::asio::io_context& context_;
   Connected done_;
-  Tcp::resolver resolver_;
+  boost::asio::posix::stream_descriptor looked_up_;
   boost::asio::steady_timer timer_;
   std::vector<Tcp::endpoint> addresses_;
   std::size_t begun_ = 0;  // of the addresses

@@ -32,13 +32,15 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
     timer_.async_wait([self = shared_from_this()](const error_code& error) {
       if (!error) self->fail("no answer in time");
     });
-    connecting_ = Connecting::to_host(
-        context_, address_.host, address_.port,
+    Connected connected =
         [self = shared_from_this()](std::expected<boost::asio::ip::tcp::socket, std::string> socket) {
           if (!socket) return self->fail(socket.error());
           self->deliver(self->address_.tls ? tls_stream(std::move(*socket), self->tls_, self->address_.host)
                                            : plain_stream(std::move(*socket)));
-        });
+        };
+    connecting_ = address_.path.empty()
+                      ? Connecting::to_host(context_, address_.host, address_.port, std::move(connected))
+                      : Connecting::to_file(context_, address_.path, std::move(connected));
   }
 
  private:

@@ -20,4 +20,13 @@ namespace quorate::net {
     const Address& member, const Hello& hello, std::chrono::milliseconds limit,
     const std::shared_ptr<tls::Context>& tls = nullptr);
 
+struct Question {
+  Address member;
+  Hello hello;
+};
+// Asks all at once, so that `limit` passes only once. The answers are in the order of the questions.
+[[nodiscard]] std::vector<std::expected<Invite, std::string>> ask_all(
+    const std::vector<Question>& questions, std::chrono::milliseconds limit,
+    const std::shared_ptr<tls::Context>& tls);
+
 }  // namespace quorate::net

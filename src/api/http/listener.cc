@@ -53,7 +53,8 @@ void Listener::listen(Tcp::acceptor acceptor) {
 
 std::uint16_t Listener::port() const {
   boost::system::error_code ignored;
-  return acceptor_.local_endpoint(ignored).port();
+  const auto local = acceptor_.local_endpoint(ignored);
+  return local.data()->sa_family == AF_UNIX ? 0 : local.port();
 }
 
 void Listener::accept() {

@@ -129,6 +129,7 @@ std::string remote_of(const Tcp::socket& socket) {
   boost::system::error_code gone;
   const auto remote = socket.remote_endpoint(gone);
   if (gone) return {};
+  if (remote.data()->sa_family == AF_UNIX) return "local:0";
   auto address = remote.address();
   if (address.is_v6() && address.to_v6().is_v4_mapped())  // at a port of both families
     address = boost::asio::ip::make_address_v4(boost::asio::ip::v4_mapped, address.to_v6());
