@@ -1,5 +1,13 @@
 # Three nodes for clients of etcd: kubectl apply -f quorate.yaml. Clients reach them at quorate-client:2379.
-# Set `image` to where yours is. For other sizes change `replicas`, --initial-cluster and nothing else.
+# Set `image` to where yours is.
+#
+# For another size, change `replicas` and --initial-cluster before the first apply. A running set grows like this:
+#   1. List the new pods in --initial-cluster, and set --initial-cluster-state=existing. Leave `replicas` as it is.
+#      Apply, and wait until all pods are ready again.
+#   2. Raise `replicas` by one, and apply. When the new pod runs, make it a member:
+#        quorate member add quorate-3 --peer-urls http://quorate-3.quorate:2380
+#      Wait until it is ready. Repeat this step for each new pod.
+# To shrink, take the last pod: `quorate member remove quorate-4`, lower `replicas` by one, and delete its volume claim.
 apiVersion: v1
 kind: Service
 metadata:
@@ -70,6 +78,7 @@ spec:
             - --advertise-client-urls=http://$(NAME).quorate:2379
             - --initial-advertise-peer-urls=http://$(NAME).quorate:2380
             - --initial-cluster=quorate-0=http://quorate-0.quorate:2380,quorate-1=http://quorate-1.quorate:2380,quorate-2=http://quorate-2.quorate:2380
+            - --initial-cluster-state=new
             - --initial-cluster-token=quorate
           env:
             - name: NAME

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <set>
 #include <thread>
@@ -48,20 +49,63 @@ void drop_unconfirmed(std::vector<Answer>& answers, std::size_t members) {
   }
 }
 
-// All members, at each of their URLs, are asked in turn: one may lag, and know less than another.
-std::vector<Answer> ask_members(const Config& config, NodeId self, std::chrono::milliseconds limit,
-                                const std::shared_ptr<tls::Context>& dial_tls) {
-  std::vector<Answer> answers;
+// All members are asked, at each of their URLs: one may lag, and know less than another. `hello_to` makes the
+// question for a member.
+std::vector<Answer> ask_others(const Config& config, const std::shared_ptr<tls::Context>& dial_tls,
+                               const std::function<net::Hello(NodeId, const NodeInfo&)>& hello_to) {
+  std::vector<net::Question> questions;
+  std::vector<NodeId> asked;
   for (const auto& [id, info] : config.members) {
     for (const auto& url : info.peer_urls) {
-      if (std::ranges::find(config.peer_urls, url) != config.peer_urls.end()) continue;
-      answers.push_back(net::ask_to_join(net::parse_address(url).value(),
-                                         {.peer_urls = config.peer_urls, .claims = self}, limit, dial_tls));
-      if (answers.back() && members_may_lie(config)) break;  // one voice each
+      const auto address = net::parse_address(url);
+      if (!address || std::ranges::find(config.peer_urls, url) != config.peer_urls.end()) continue;
+      questions.push_back({*address, hello_to(id, info)});
+      asked.push_back(id);
     }
   }
+  auto answers = net::ask_all(questions, 2s, dial_tls);
+  std::set<NodeId> heard;
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    if (answers[i] && members_may_lie(config) && !heard.insert(asked[i]).second)
+      answers[i] = std::unexpected("a member has one voice, whatever its number of peer URLs");
+  }
+  return answers;
+}
+
+std::vector<Answer> ask_members(const Config& config, NodeId self,
+                                const std::shared_ptr<tls::Context>& dial_tls) {
+  auto answers = ask_others(config, dial_tls, [&](NodeId, const NodeInfo&) {
+    return net::Hello{.peer_urls = config.peer_urls, .claims = self};
+  });
   if (members_may_lie(config)) drop_unconfirmed(answers, config.members.size());
   return answers;
+}
+
+// A longer list of first members makes another cluster. If the new nodes are a majority of that list, they
+// would serve beside the old ones. A member tells its cluster to whoever asks about a member, so each is
+// asked about itself.
+std::expected<void, std::string> check_no_other_cluster(const Config& config, ClusterId own,
+                                                        const std::shared_ptr<tls::Context>& dial_tls) {
+  const auto about_itself = [](NodeId id, const NodeInfo& info) {
+    return net::Hello{.peer_urls = info.peer_urls, .claims = id};
+  };
+  std::size_t may_lie = members_may_lie(config) ? quorum::byzantine_faults(config.members.size()) : 0;
+  for (const auto& view : ask_others(config, dial_tls, about_itself)) {
+    if (!view || view->cluster == own || began_differently(view->cluster, own) || may_lie-- > 0) continue;
+    const auto it = std::ranges::find(view->members, view->you, &net::Known::id);
+    const bool has_url = it != view->members.end() && !it->peer_urls.empty();
+    const char* way =
+        lists_zoo_servers(config) ? "set reconfigEnabled=true at all servers, and add this one by `reconfig`"
+        : config.source == "flags"
+            ? "run `quorate member add` there, and start this node with --initial-cluster-state existing"
+            : "run `quorate member add` there, and start this node with join = true";
+    return std::unexpected("the listed member " + (has_url ? it->peer_urls.front() : to_hex(view->you)) +
+                           " already belongs to cluster " + to_hex(view->cluster) +
+                           ", which began with other members or another name. This node would found a second "
+                           "cluster. To join the first, " +
+                           way + ". To replace it, stop its members first");
+  }
+  return {};
 }
 
 // It would vote a second time, and count for entries that it no longer has.
@@ -94,7 +138,7 @@ class Joining {
 
  private:
   std::optional<Identified> round() {
-    const auto answers = ask_members(config_, config_.id, 2s, dial_tls_);
+    const auto answers = ask_members(config_, config_.id, dial_tls_);
     const auto is_mine = [&](const Answer& answer) {
       return answer && (config_.id.none() || config_.id == answer->you);
     };
@@ -151,7 +195,7 @@ enum class Heard : std::uint8_t { nothing, is_new, restored, took_part };
 Heard ask_about_self(const Config& config, const runtime::Identity& identity,
                      const std::shared_ptr<tls::Context>& dial_tls) {
   Heard heard = Heard::nothing;
-  for (const auto& answer : ask_members(config, identity.node, 2s, dial_tls)) {
+  for (const auto& answer : ask_members(config, identity.node, dial_tls)) {
     if (!answer) {
       spdlog::debug("asking whether this member took part before: {}", answer.error());
       continue;
@@ -231,6 +275,10 @@ Identified identify(const Config& config, const runtime::DataDirectory& director
   }
   if (config.join) return Joining(config, dial_tls).run();
   auto identity = join_ensemble(config, dial_tls).value_or(first_identity(config));
+  if (!identity.initial.empty()) {
+    if (auto sole = check_no_other_cluster(config, identity.cluster, dial_tls); !sole)
+      return std::unexpected(sole.error());
+  }
   return unless_started_before(config, std::move(identity), false, dial_tls);
 }
 

@@ -13,7 +13,8 @@
 namespace quorate::server {
 
 // Blocks while a joining node is no member yet; signals end the process meanwhile. An error also for a member
-// that took part before and has nothing of that any more.
+// that took part before and has nothing of that any more, and for a first member whose peers already
+// belong to another cluster.
 [[nodiscard]] std::expected<runtime::Identity, std::string> identify(
     const Config& config, const runtime::DataDirectory& directory,
     const std::shared_ptr<tls::Context>& dial_tls);

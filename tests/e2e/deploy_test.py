@@ -72,35 +72,99 @@ def the_sample_configuration_starts_a_node():
         stop(node)
 
 
-def the_manifest_starts_three_nodes():
-    """Its arguments, with addresses of this machine in the place of the pods'."""
-    with open(os.path.join(DEPLOY, 'kubernetes', 'quorate.yaml'), encoding='utf-8') as file:
-        text = file.read()
-    arguments = re.findall(r'^ {12}- (serve|--\S+)$', text, re.M)
-    probes = set(re.findall(r'httpGet: {path: (\S+), port: metrics}', text))
-    assert len(arguments) > 5 and probes == {'/livez', '/readyz'}, (arguments, probes)
-    ports = [{inside: free_port() for inside in ('2379', '2380', '2381')} for _ in range(3)]
+class Pods:
+    """The manifest's arguments, with addresses of this machine in the place of the pods'."""
 
-    def here(argument, number):
-        argument = argument.replace('$(NAME)', f'quorate-{number}').replace('/data', os.path.join(TEMPORARY, f'pod{number}'))
-        argument = re.sub(r'quorate-(\d)\.quorate:(\d+)', lambda m: f'127.0.0.1:{ports[int(m[1])][m[2]]}', argument)
-        return re.sub(r'0\.0\.0\.0:(\d+)', lambda m: f'127.0.0.1:{ports[number][m[1]]}', argument)
+    def __init__(self, name: str) -> None:
+        with open(os.path.join(DEPLOY, 'kubernetes', 'quorate.yaml'), encoding='utf-8') as file:
+            text = file.read()
+        self.arguments = re.findall(r'^ {12}- (serve|--\S+)$', text, re.M)
+        self.probes = set(re.findall(r'httpGet: {path: (\S+), port: metrics}', text))
+        assert len(self.arguments) > 5 and self.probes == {'/livez', '/readyz'}, (self.arguments, self.probes)
+        self.name = name
+        self.ports = [{inside: free_port() for inside in ('2379', '2380', '2381')} for _ in range(7)]
+        self.running: dict[int, subprocess.Popen[bytes]] = {}
 
-    nodes = [begin(f'pod{number}', QUORATE, *(here(each, number) for each in arguments)) for number in range(3)]
+    def here(self, argument: str, number: int) -> str:
+        argument = argument.replace('$(NAME)', f'quorate-{number}').replace('/data', f'{TEMPORARY}/{self.name}{number}')
+        argument = re.sub(r'quorate-(\d)\.quorate:(\d+)', lambda m: f'127.0.0.1:{self.ports[int(m[1])][m[2]]}', argument)
+        return re.sub(r'0\.0\.0\.0:(\d+)', lambda m: f'127.0.0.1:{self.ports[number][m[1]]}', argument)
+
+    def edit(self, size: int, state: str) -> None:
+        listed = ','.join(f'quorate-{number}=http://quorate-{number}.quorate:2380' for number in range(size))
+        for flag, value in (('--initial-cluster=', listed), ('--initial-cluster-state=', state)):
+            (at,) = (i for i, each in enumerate(self.arguments) if each.startswith(flag))
+            self.arguments[at] = flag + value
+
+    def start(self, *numbers: int) -> None:
+        for number in numbers:
+            stop(self.running.get(number))
+            self.running[number] = begin(f'{self.name}{number}', QUORATE, *(self.here(each, number) for each in self.arguments))
+
+    def await_ready(self, *numbers: int) -> None:
+        for number in numbers:
+            for probe in self.probes:
+                wait_for(f'{probe} of node {number}', lambda n=number, p=probe: answers(self.ports[n]['2381'], p), 60)
+
+    def at(self, number: int) -> Gateway:
+        return Gateway(f'127.0.0.1:{self.ports[number]["2379"]}', 30)
+
+    def member(self, *words: str) -> None:
+        command = [QUORATE, '--endpoints=quorate-0.quorate:2379', 'member', *words]
+        wait_for(f'member {words}', lambda: subprocess.run([self.here(each, 0) for each in command], capture_output=True,
+                                                           check=False).returncode == 0, 60)
+
+
+def the_manifest_starts_three_nodes_and_scales_as_advised() -> None:
+    pods = Pods('pod')
     try:
-        for number in range(3):
-            for probe in probes:
-                wait_for(f'{probe} of node {number}', lambda n=number, p=probe: answers(ports[n]['2381'], p))
-        Gateway(f'127.0.0.1:{ports[0]["2379"]}').put('k', 'v')
-        assert Gateway(f'127.0.0.1:{ports[2]["2379"]}').get('k') == 'v'
+        pods.start(0, 1, 2)
+        pods.await_ready(0, 1, 2)
+        pods.at(0).put('k', 'v')
+        assert pods.at(2).get('k') == 'v'
+        pods.edit(5, 'existing')
+        for number in (2, 1, 0):
+            pods.start(number)
+            pods.await_ready(number)
+        for number in (3, 4):
+            pods.start(number)
+            pods.member('add', f'quorate-{number}', '--peer-urls', f'http://quorate-{number}.quorate:2380')
+            pods.await_ready(number)
+            assert pods.at(number).get('k') == 'v'
+        for number in (4, 3, 2):
+            pods.member('remove', f'quorate-{number}')
+            stop(pods.running[number])
+        wait_for('a put at two members', lambda: pods.at(1).put('k', 'w'))
     finally:
-        stop(*nodes)
+        stop(*pods.running.values())
+
+
+def a_longer_list_founds_no_second_cluster() -> None:
+    pods = Pods('more')
+    try:
+        pods.edit(1, 'new')
+        pods.start(0)
+        pods.await_ready(0)
+        pods.member('add', 'quorate-1', '--learner', '--peer-urls', 'http://quorate-1.quorate:2380')
+        pods.edit(3, 'new')
+        pods.start(1, 2)  # the cluster knows of one, and not of the other
+        for number in (1, 2):
+            assert pods.running[number].wait(60) == 1
+            with open(f'{TEMPORARY}/more{number}.log', encoding='utf-8') as log:
+                assert 'would found a second cluster' in log.read()
+        pods.at(0).put('k', 'v')
+        pods.edit(3, 'existing')
+        pods.start(1)
+        wait_for('the new member', lambda: pods.at(1).get('k', serializable=True) == 'v', 60)
+    finally:
+        stop(*pods.running.values())
 
 
 def main():
     try:
         sanitized = 'QUORATE_SANITIZED' in os.environ  # such programs need their compiler's libraries
-        return run([the_sample_configuration_starts_a_node, the_manifest_starts_three_nodes] +
+        return run([the_sample_configuration_starts_a_node, the_manifest_starts_three_nodes_and_scales_as_advised,
+                    a_longer_list_founds_no_second_cluster] +
                    ([] if sanitized else [the_archive_needs_no_library]))
     finally:
         shutil.rmtree(TEMPORARY, ignore_errors=True)
