@@ -267,7 +267,10 @@ std::expected<server::Config, std::string> EtcdOptions::configure() const {
   for (const auto& [name, harmless, instead] : refused) {
     const auto& given = *idle_[at++];
     const std::string value = given.results().empty() ? "true" : given.results().front();
-    if (given.count() != 0 && value != harmless) return std::unexpected(std::string(name) + ": " + instead);
+    if (given.count() == 0 || value == harmless) continue;
+    const bool moot = told.started_before && std::string_view(name).starts_with("--discovery");
+    if (!moot) return std::unexpected(std::string(name) + ": " + instead);
+    config->notes.push_back(std::string(name) + " changes nothing: this member started before");
   }
   return config;
 }

@@ -54,7 +54,26 @@ std::vector<ClientVerb> all_verbs() {
   return all;
 }
 
+// The two commands of etcd's program that run no member. True if it is one, and has been answered.
+bool told_what_to_use(std::string_view command) {
+  if (command == "gateway") {
+    std::fputs(
+        "quorate: there is no gateway. Give clients the addresses of all members, or put a TCP load balancer "
+        "in front of them. etcd's own gateway works too.\n",
+        stderr);
+  } else if (command == "grpc-proxy") {
+    std::fputs(
+        "quorate: there is no grpc-proxy. Give clients the addresses of all members, or run etcd's own "
+        "grpc-proxy in front of them.\n",
+        stderr);
+  } else {
+    return false;
+  }
+  return true;
+}
+
 int unknown(const std::string& name) {
+  if (told_what_to_use(name)) return 2;
   std::vector<std::string> names = {"help"};
   for (const auto& verb : all_verbs()) names.emplace_back(verb.name);
   const std::string meant = suggestion(name, names);
@@ -99,6 +118,7 @@ int run(std::vector<std::string> args) {
 int main(int argc, char** argv) {
   const std::vector<std::string> args(argv + 1, argv + argc);
   const std::string_view name = argc == 0 ? "" : argv[0];
-  if (name.substr(name.rfind('/') + 1) == "etcd") return quorate::cli::serve_as_etcd(args);  // in its place
-  return quorate::cli::run(args);
+  if (name.substr(name.rfind('/') + 1) != "etcd") return quorate::cli::run(args);
+  if (!args.empty() && quorate::cli::told_what_to_use(args.front())) return 2;
+  return quorate::cli::serve_as_etcd(args);
 }
