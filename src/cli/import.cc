@@ -9,6 +9,7 @@
 #include "cli/new_file.h"
 #include "cli/snapshot_files.h"
 #include "cli/text.h"
+#include "server/ownership.h"
 #include "server/takeover/etcd_import.h"
 
 namespace quorate::cli {
@@ -23,8 +24,7 @@ struct ImportOptions {
 };
 
 // A snapshot that is of no use once the node has been made from it.
-std::string beside_the_node(const RestoreOptions& node) {
-  const std::string directory = configuration(node).data;
+std::string beside_the_node(const std::string& directory) {
   std::error_code error;
   std::filesystem::create_directories(directory, error);
   if (error) throw Failure{kIo, fmt::format("cannot create {}: {}", directory, error.message())};
@@ -77,7 +77,9 @@ server::takeover::Imported save(const ImportOptions& options, const std::string&
 }
 
 int begin_node(const Command& command, const CLI::App& app, ImportOptions& options) {
-  options.node.path = beside_the_node(options.node);
+  const server::Config config = configuration(options.node);
+  const server::OwnerKeeper owner(config.data, config.log_directory);
+  options.node.path = beside_the_node(config.data);
   const Removed afterwards(options.node.path);
   (void)save(options, options.node.path);
   return restore_snapshot(command, app, options.node);
@@ -91,6 +93,7 @@ int import_from_etcd(const Command& command, const CLI::App& app, ImportOptions&
   }
   if (options.to.empty()) return begin_node(command, app, options);
   const auto taken = save(options, options.to);
+  for (const auto& warning : taken.warnings) print_error("Warning: " + warning + "\n");
   if (command.format() == Format::json) {
     print(fmt::format("{{\"path\":{},\"revision\":{},\"from\":{},\"members\":{},\"found\":{}}}\n",
                       json_string(options.to), taken.revision, json_string(taken.from), taken.members,

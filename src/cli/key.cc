@@ -11,6 +11,7 @@
 #include "cli/help.h"
 #include "cli/server_verbs.h"
 #include "runtime/keys.h"
+#include "server/ownership.h"
 #include "storage/posix_disk.h"
 
 namespace quorate::cli {
@@ -28,6 +29,7 @@ int node_key(std::vector<std::string> args) {
     fmt::print(stderr, "quorate key: {}\n", why);
     return 1;
   };
+  const server::OwnerKeeper owner(directory);
   if (std::error_code ignored; !std::filesystem::exists(directory, ignored)) {
     if (const auto made = storage::open_directory(directory); !made) return failed(made.error().what);
   }

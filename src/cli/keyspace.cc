@@ -8,7 +8,9 @@
 #include "cli/printers.h"
 #include "cli/text.h"
 #include "cli/verbs.h"
-#include "client/client.h"
+#include "client/etcd.h"
+#include "registry/registry.h"
+#include "server/tolerance.h"
 
 namespace quorate::cli {
 namespace {
@@ -58,11 +60,32 @@ int show_keyspace(Command& command, const std::string& name) {
   return kOk;
 }
 
+// The members are those of the endpoint's keyspace. A question that is refused is no reason to hold the
+// change up: the servers warn in their logs too.
+std::string lost_tolerance(client::Client& cluster, const std::string& name, const std::string& protocol) {
+  const auto all = cluster.call(list_rpc, quoratepb::KeyspaceListRequest());
+  if (!all && all.error().code != client::Code::unavailable) return {};
+  const auto keyspaces = expect(all).keyspaces();
+  const auto found = std::ranges::find(keyspaces, name, &quoratepb::Keyspace::name);
+  if (found == keyspaces.end()) return {};
+  const auto before = registry::find(found->protocol());
+  const auto after = registry::find(protocol);
+  const auto members = cluster.call(client::rpc::member_list, pb::MemberListRequest());
+  if (!before || !after || !members) return {};
+  const auto voters =
+      static_cast<std::size_t>(std::ranges::count(members->members(), false, &pb::Member::islearner));
+  return server::tolerance_warning({(*before)->faults == FaultModel::byzantine, voters},
+                                   {(*after)->faults == FaultModel::byzantine, voters});
+}
+
 int set_keyspace(Command& command, const std::string& name, const std::string& protocol) {
+  const auto cluster = command.connect();
+  if (const auto warning = lost_tolerance(*cluster, name, protocol); !warning.empty())
+    print_error("Warning: " + warning + "\n");
   quoratepb::SetProtocolRequest request;
   request.set_keyspace(name);
   request.set_protocol(protocol);
-  const auto response = expect(command.connect()->call(set_rpc, request));
+  const auto response = expect(cluster->call(set_rpc, request));
   if (command.format() == Format::json) {
     print(json(response) + "\n");
   } else {

@@ -17,6 +17,7 @@
 #include "server/etcd_yaml.h"
 #include "server/logging.h"
 #include "server/models.h"
+#include "server/ownership.h"
 #include "server/server.h"
 #include "server/takeover/new_cluster.h"
 
@@ -99,6 +100,7 @@ class Serve {
     std::ranges::copy(given_.warnings, std::back_inserter(config->warnings));
     const auto format = log_format_ == "json" ? server::LogFormat::json : server::LogFormat::text;
     auto set = server::set_up_logging(config->log_level, format, config->log_outputs);
+    const server::OwnerKeeper owner(config->data, config->log_directory);
     if (set) set = server::takeover::force_new_cluster(*config, force_new_cluster_);
     if (!set) {
       std::fprintf(stderr, "quorate serve: %s\n", set.error().c_str());

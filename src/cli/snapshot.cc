@@ -66,7 +66,7 @@ int snapshot(std::vector<std::string> args) {
 
 restore creates the data directory of one member of a new cluster. Revisions, history, leases and users are
 kept. The old membership is not. Run it for every initial member, from the same file, before starting them.
-The directory must not hold a node yet.
+The directory must not hold a node yet. Several keyspaces are restored one by one, with --keyspace.
 
 status checks the file and tells its hash, revision, keys (all versions) and size.
 

@@ -7,6 +7,7 @@
 #include "cli/text.h"
 #include "registry/registry.h"
 #include "server/models.h"
+#include "server/ownership.h"
 #include "server/restore.h"
 
 namespace quorate::cli {
@@ -102,12 +103,14 @@ int restore_snapshot(const Command& command, const CLI::App& app, const RestoreO
                  "none: --skip-hash-check takes it as it is"};
   const std::int64_t revision = status.revision + options.bump_revision;
   const auto warn = [](const std::string& words) { print_error("Warning: " + words + "\n"); };
+  const server::OwnerKeeper owner(config.data, config.log_directory);
   const auto done = server::restore_node(config, options.path,
                                          {.keyspace = options.keyspace,
                                           .incomplete = options.incomplete,
                                           .passed_revisions = options.bump_revision,
                                           .warn = warn});
   if (!done) throw Failure{kError, done.error()};
+  if (const auto missing = server::unrestored(config); !missing.empty()) warn(missing);
   if (command.format() == Format::json) {
     print(fmt::format(
         "{{\"path\":{},\"data\":{},\"member_id\":{},\"cluster_id\":{},\"revision\":{},\"index\":{}}}\n",

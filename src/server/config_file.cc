@@ -107,7 +107,8 @@ void read_node(Section& section, Config& config) {
     for (const auto& address : told) config.peer_urls.push_back(net::to_url(address));
   }
   if (config.listen_peers.empty()) {
-    for (const auto& url : config.peer_urls) config.listen_peers.push_back(net::parse_address(url).value());
+    for (const auto& url : config.peer_urls)
+      config.listen_peers.push_back(net::parse_own_address(url).value());
   }
   if (config.peer_urls.empty()) {
     for (const auto& address : config.listen_peers) config.peer_urls.push_back(net::to_url(address));
@@ -262,7 +263,8 @@ Config read_all(const toml::table& root, const std::string& file, const KnownNam
       if (other.name == keyspace.name)
         section.fail(element, "name", "keyspace \"" + keyspace.name + "\" is there twice");
       for (const auto& address : keyspace.listen) {
-        if (std::ranges::find(other.listen, address) == other.listen.end()) continue;
+        if (net::wants_any_port(address) || std::ranges::find(other.listen, address) == other.listen.end())
+          continue;
         section.fail(element, "listen",
                      to_string(address) + " is also the address of keyspace \"" + other.name + "\"");
       }

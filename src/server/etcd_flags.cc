@@ -30,7 +30,8 @@ std::unexpected<std::string> wrong(const std::string& flag, const std::string& w
 Or<std::vector<net::Address>> addresses(const std::string& flag, const std::string& urls) {
   std::vector<net::Address> all;
   for (const auto& url : split(urls, ',')) {
-    auto address = net::parse_address(url);
+    auto address =
+        flag.ends_with("-peer-urls") ? net::parse_own_peer_address(url) : net::parse_own_address(url);
     if (!address) return wrong(flag, address.error());
     all.push_back(std::move(*address));
   }
@@ -45,15 +46,18 @@ Words urls_of(const std::vector<net::Address>& all) {
   return urls;
 }
 
-// name=url,name=url,...; a name may come several times, with one URL each.
+// name=url,name=url,...; a name may come several times, with one URL each. Only a lone member may have
+// port 0, because no other needs to find it.
 Or<std::map<std::string, Words>> parse_cluster(const std::string& text) {
   std::map<std::string, Words> members;
-  for (const auto& pair : split(text, ',')) {
+  const auto pairs = split(text, ',');
+  for (const auto& pair : pairs) {
     const auto equals = pair.find('=');
     if (equals == std::string::npos || equals == 0) {
       return wrong("--initial-cluster", "'" + pair + "' must be NAME=URL");
     }
-    auto address = net::parse_address(trimmed(std::string_view(pair).substr(equals + 1)));
+    const auto url = trimmed(std::string_view(pair).substr(equals + 1));
+    auto address = pairs.size() == 1 ? net::parse_own_peer_address(url) : net::parse_address(url);
     if (!address) return wrong("--initial-cluster", address.error());
     members[std::string(trimmed(std::string_view(pair).substr(0, equals)))].push_back(net::to_url(*address));
   }
@@ -65,7 +69,7 @@ Or<std::map<std::string, Words>> parse_cluster(const std::string& text) {
 Words resolved(const Words& urls) {
   Words places;
   for (const auto& url : urls) {
-    auto address = net::parse_address(url).value();
+    auto address = net::parse_own_address(url).value();
     addrinfo* found = nullptr;
     if (::getaddrinfo(address.host.c_str(), nullptr, nullptr, &found) == 0) {
       const auto* best = found;

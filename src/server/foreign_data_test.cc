@@ -58,6 +58,35 @@ TEST_F(ForeignData, OfZooKeeper) {
   EXPECT_THAT(foreign_data(config_), HasSubstr("quorate import zookeeper " + config_.data));
 }
 
+TEST_F(ForeignData, ThatCameAfterAStartStopsTheNext) {
+  for (const std::string name : {"member/snap/db", "member/wal/0-0.wal", "version-2/snapshot.5"}) {
+    EXPECT_EQ(note_foreign_data(config_, false), "");
+    put(name);
+    for (int start = 0; start < 2; ++start) {
+      const auto noted = note_foreign_data(config_, false);
+      ASSERT_FALSE(noted) << name;
+      EXPECT_THAT(noted.error(), testing::AllOf(HasSubstr("came or changed"), HasSubstr("quorate import")));
+    }
+    std::filesystem::remove_all(config_.data + "/" + name.substr(0, name.find('/')));
+  }
+}
+
+TEST_F(ForeignData, ThatWasImportedMayStayAsItIs) {
+  EXPECT_EQ(note_foreign_data(config_, true), "");
+  put("member/snap/db");
+  for (const bool fresh : {true, false})
+    EXPECT_THAT(note_foreign_data(config_, fresh).value(),
+                HasSubstr("member holds data of etcd. This node serves"));
+  const auto store = config_.data + "/member/snap/db";
+  std::filesystem::last_write_time(store, std::filesystem::last_write_time(store) - std::chrono::hours(1));
+  EXPECT_FALSE(note_foreign_data(config_, false)) << "another file of the same size";
+}
+
+TEST_F(ForeignData, BesideDataOfAnEarlierReleaseIsWarnedOf) {
+  put("member/snap/db");
+  EXPECT_THAT(note_foreign_data(config_, false).value(), HasSubstr("does not read that"));
+}
+
 TEST_F(ForeignData, WhatPeoplePutBesideIsNone) {
   for (const char* name : {"quorate.toml", "server.log", "fixtures/client/cert.pem", "lost+found/x"})
     put(name);

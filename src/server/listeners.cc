@@ -3,8 +3,10 @@
 #include <utility>
 
 #include <spdlog/spdlog.h>
+#include <unistd.h>
 
 #include "net/acceptor.h"
+#include "net/socket_file.h"
 #include "tls/self_signed.h"
 
 namespace quorate::server {
@@ -13,7 +15,13 @@ Listeners::Listeners(const Served& served) : served_(served), ready_timer_(serve
 
 Listeners::~Listeners() {
   *alive_ = false;
+  remove_socket_files();
   for (auto& listener : all_) listener->close();
+}
+
+// While they are still listened on: after that, a successor may have made its own.
+void Listeners::remove_socket_files() {
+  for (const auto& path : std::exchange(socket_files_, {})) ::unlink(path.c_str());
 }
 
 std::expected<void, std::string> Listeners::open_tls(std::vector<std::string> alpn) {
@@ -38,8 +46,10 @@ std::expected<void, std::string> Listeners::listen(const net::Address& address, 
                                                    http::Speaker speaker) {
   const Keyspace& config = served_.config;
   const std::string host = address.host == "localhost" ? "127.0.0.1" : address.host;
-  auto acceptor = net::open_acceptor(served_.node.context(), host, address.port);
+  auto acceptor = address.path.empty() ? net::open_acceptor(served_.node.context(), host, address.port)
+                                       : net::listen_on_file(served_.node.context(), address.path);
   if (!acceptor) return std::unexpected("keyspace '" + config.name + "': " + acceptor.error());
+  if (!address.path.empty()) socket_files_.push_back(address.path);
   auto listener = std::make_unique<http::Listener>(served_.node.context(), handler, limits,
                                                    address.tls ? tls_.get() : nullptr);
   const bool http = !speaker;
@@ -72,6 +82,7 @@ void Listeners::await_leader(std::function<void()> ready) {
 
 void Listeners::shutdown(std::function<void()> done) {
   ready_timer_.cancel();
+  remove_socket_files();
   auto left = std::make_shared<std::size_t>(all_.size());
   auto shared_done = std::make_shared<std::function<void()>>(std::move(done));
   if (*left == 0) return (*shared_done)();

@@ -35,10 +35,13 @@ class Listeners {
   void shutdown(std::function<void()> done);  // no new requests; `done` when the open ones have ended
 
  private:
+  void remove_socket_files();
+
   const Served served_;
   boost::asio::steady_timer ready_timer_;
   std::shared_ptr<tls::Context> tls_;
   std::vector<std::unique_ptr<http::Listener>> all_;
+  std::vector<std::string> socket_files_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

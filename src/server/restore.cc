@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <charconv>
+#include <filesystem>
 #include <utility>
 
 #include "api/etcd/password.h"
+#include "models/etcd/alarms.h"
 #include "models/etcd/audit.h"
 #include "models/etcd/etcd_model.h"
 #include "models/etcd/exchange/store_reader.h"
@@ -13,6 +15,8 @@
 #include "models/znode/tables.h"
 #include "registry/registry.h"
 #include "replica/state_inspection.h"
+#include "runtime/holdings.h"
+#include "server/foreign_data.h"
 #include "server/memory_budget.h"
 #include "server/models.h"
 #include "storage/backup.h"
@@ -130,6 +134,39 @@ void warn_of_passwords(const storage::Engine& engine, const std::function<void(c
 
 }  // namespace
 
+std::vector<std::string> warnings_of_store(const storage::Engine& engine) {
+  std::vector<std::string> warnings;
+  models::etcd::Alarms alarms;
+  alarms.load(engine);
+  for (const auto type : {etcdserverpb::NOSPACE, etcdserverpb::CORRUPT}) {
+    if (!alarms.raised(type)) continue;
+    warnings.push_back(
+        "the data carries the alarm " + etcdserverpb::AlarmType_Name(type) +
+        ", so the new cluster will refuse puts. Once it runs, clear the alarm: `quorate alarm disarm`");
+  }
+  warn_of_passwords(engine, [&warnings](const std::string& words) { warnings.push_back(words); });
+  return warnings;
+}
+
+std::string unrestored(const Config& config) {
+  const auto held = runtime::states_held(config.data + "/state");
+  if (!held) return held.error();
+  // The node itself tells of data under a name that is not configured.
+  for (const auto& name : *held) {
+    if (std::ranges::count(config.keyspaces, name, &Keyspace::name) == 0) return {};
+  }
+  std::string words;
+  for (const auto& keyspace : config.keyspaces) {
+    const std::string consent = config.data + "/empty-" + keyspace.name;
+    std::error_code ignored;
+    if (std::ranges::count(*held, keyspace.name) != 0 || std::filesystem::exists(consent, ignored)) continue;
+    words += (words.empty() ? "" : "; ") + ("the keyspace '" + keyspace.name) +
+             "' is not restored. Before the node starts, restore or import it with --keyspace " +
+             keyspace.name + ", or let it begin empty: `touch " + for_shell(consent) + "`";
+  }
+  return words;
+}
+
 std::expected<BackupStatus, std::string> backup_status(const std::string& path, bool checked) {
   auto file = open_snapshot(path);
   if (!file) return std::unexpected(file.error());
@@ -187,7 +224,8 @@ std::expected<runtime::Restored, std::string> restore_node(const Config& config,
     how.change = [&options](storage::Engine& engine) {
       if (options.passed_revisions > 0)
         models::etcd::exchange::pass_revisions(engine, options.passed_revisions);
-      if (options.warn) warn_of_passwords(engine, options.warn);
+      if (!options.warn) return;
+      for (const auto& warning : warnings_of_store(engine)) options.warn(warning);
     };
   }
   how.segment_bytes = config.segment_bytes;

@@ -7,6 +7,7 @@
 #include <expected>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "runtime/identity.h"
 #include "runtime/restore.h"
@@ -41,5 +42,12 @@ struct RestoreOptions {
 [[nodiscard]] std::expected<runtime::Restored, std::string> restore_node(const Config& config,
                                                                          const std::string& backup,
                                                                          const RestoreOptions& options);
+
+// For a restored node that has not started yet: which keyspaces have no data, and what to do. Empty if all
+// have.
+[[nodiscard]] std::string unrestored(const Config& config);
+
+// What a store of the etcd model brings along that will not work: alarms, and passwords that cost too much.
+[[nodiscard]] std::vector<std::string> warnings_of_store(const storage::Engine& engine);
 
 }  // namespace quorate::server

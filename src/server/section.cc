@@ -149,9 +149,9 @@ std::uint64_t Section::quota(const std::string& key) {
 std::vector<net::Address> Section::addresses(const std::string& key, bool tls) {
   std::vector<net::Address> all;
   for_each_text(key, [&](const toml::node& node, const std::string& text) {
-    auto address = net::parse_address(text);
+    auto address = name_ == "node" ? net::parse_own_peer_address(text) : net::parse_own_address(text);
     if (!address) fail(node, key, address.error());
-    if (tls && text.find("://") == std::string::npos) address->tls = true;
+    if (tls && address->path.empty() && text.find("://") == std::string::npos) address->tls = true;
     all.push_back(std::move(*address));
   });
   return all;

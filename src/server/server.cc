@@ -11,6 +11,7 @@
 #include "registry/options.h"
 #include "registry/registry.h"
 #include "runtime/node.h"
+#include "server/any_port.h"
 #include "server/descriptors.h"
 #include "server/foreign_data.h"
 #include "server/identify.h"
@@ -20,6 +21,7 @@
 #include "server/reachable.h"
 #include "server/restore.h"
 #include "server/start_code.h"
+#include "server/tolerance.h"
 #include "tls/context.h"
 #include "tls/self_signed.h"
 
@@ -216,6 +218,44 @@ class Shutdown {
   std::size_t open_ = 0;
 };
 
+// Warns of a keyspace that bears fewer faults than its operator may think: at the start, and after a change
+// of its protocol or its members.
+class ToleranceWatch {
+ public:
+  explicit ToleranceWatch(runtime::Node& node) : node_(node), timer_(node.context()) { look(); }
+
+ private:
+  void look() {
+    for (const auto* keyspace : node_.keyspaces()) {
+      const Tolerance now{keyspace->byzantine(), keyspace->status().membership.voters().size()};
+      const auto [last, first] = last_.try_emplace(keyspace, now);
+      if (!first && last->second == now) continue;
+      if (const auto warning = tolerance_warning(std::exchange(last->second, now), now); !warning.empty())
+        spdlog::warn("keyspace {} runs {}: {}", keyspace->name(), keyspace->protocol_name(), warning);
+    }
+    timer_.expires_after(std::chrono::seconds(2));
+    timer_.async_wait([this](boost::system::error_code error) {
+      if (!error) look();
+    });
+  }
+
+  runtime::Node& node_;
+  boost::asio::steady_timer timer_;
+  std::map<const runtime::Keyspace*, Tolerance> last_;
+};
+
+// Whether the node would serve the data that its operator means it to serve.
+std::expected<void, std::string> check_data(const Config& config, const runtime::DataDirectory& directory) {
+  const auto& kept = directory.identity();
+  const bool restored = kept && kept->incarnation == 0;
+  if (const auto missing = restored ? unrestored(config) : ""; !missing.empty())
+    return std::unexpected(missing);
+  const auto warning = note_foreign_data(config, !kept || restored);
+  if (!warning) return std::unexpected(warning.error());
+  if (!warning->empty()) spdlog::warn("{}", *warning);
+  return {};
+}
+
 // Of a node that gave up. Its disk or its state is not to be trusted, and closing the engine would write to
 // it once more (RocksDB aborts when that fails).
 [[noreturn]] void end_at_once(const std::string& why) {
@@ -229,6 +269,7 @@ std::expected<Exit, std::string> run_checked(const Config& config) {
     return std::unexpected(foreign);
   auto directory = runtime::DataDirectory::open(config.data);
   if (!directory) return std::unexpected(directory.error());
+  if (auto meant = check_data(config, *directory); !meant) return std::unexpected(meant.error());
   auto peer_tls = open_peer_tls(config);
   if (!peer_tls) return std::unexpected(peer_tls.error());
   auto identity = identify(config, *directory, peer_tls->dial);
@@ -265,6 +306,7 @@ std::expected<Exit, std::string> run_checked(const Config& config) {
       if (--not_ready == 0) notify_service_manager("READY=1");
     });
   }
+  ToleranceWatch tolerance(**node);
   Shutdown shutdown(**node, keyspaces);
   shutdown.await_signal();
   (*node)->on_removed([&shutdown] { shutdown.leave(); });
@@ -286,6 +328,11 @@ std::expected<Exit, std::string> run_checked(const Config& config) {
 int run_server(const Config& told) {
   std::signal(SIGPIPE, SIG_IGN);
   Config config = told;
+  const auto ports = choose_ports(config);
+  if (!ports) {
+    spdlog::critical("{}", ports.error());
+    return exit_failed;
+  }
   advertise_reachable(config, own_address());
   for (const auto& warning : config.warnings) spdlog::warn("{}", warning);
   for (const auto& note : config.notes) spdlog::info("{}", note);

@@ -157,9 +157,28 @@ def two_of_four_take_writes_with_a_flexible_quorum() -> None:
         stop(*(node.process for node in nodes))
 
 
+def a_change_that_costs_tolerance_is_warned_of() -> None:
+    nodes = [Node('tolerance', number) for number in (1, 2, 3)]
+    try:
+        for node in nodes:
+            node.start(nodes)
+        serving(*(node.client for node in nodes))
+
+        def warning_of(protocol: str) -> str:
+            done = wait_for('the change', lambda: (lambda done: done.returncode == 0 and done)(
+                keyspace(nodes[0], 'set', 'default', '--protocol', protocol)), 90)
+            return str(done.stderr)
+        assert warning_of('zab') == ''
+        assert 'Warning: with 3 voters a Byzantine protocol bears no fault' in warning_of('pbft')
+        wait_for('the warning in every log', lambda: all('bears no fault' in node.log() for node in nodes))
+    finally:
+        stop(*(node.process for node in nodes))
+
+
 if __name__ == '__main__':
     try:
         sys.exit(run([the_data_keeps_its_protocol_and_its_name, members_that_do_not_agree_do_not_connect,
-                      changes_under_load, two_of_four_take_writes_with_a_flexible_quorum]))
+                      changes_under_load, two_of_four_take_writes_with_a_flexible_quorum,
+                      a_change_that_costs_tolerance_is_warned_of]))
     finally:
         shutil.rmtree(TEMPORARY, ignore_errors=True)

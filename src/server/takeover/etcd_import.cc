@@ -18,6 +18,7 @@
 #include "models/etcd/exchange/snapshot_writer.h"
 #include "models/etcd/exchange/store_reader.h"
 #include "models/etcd/store.h"
+#include "server/restore.h"
 #include "server/takeover/etcd_log.h"
 #include "server/takeover/etcd_members.h"
 #include "storage/posix_disk.h"
@@ -186,7 +187,8 @@ std::expected<Imported, std::string> take(Source& source, std::optional<EtcdRele
     return std::unexpected(written.error());
   return Imported{.revision = models::etcd::load_state(**engine).revision,
                   .from = source.directory,
-                  .members = source.voters.size()};
+                  .members = source.voters.size(),
+                  .warnings = warnings_of_store(**engine)};
 }
 
 }  // namespace

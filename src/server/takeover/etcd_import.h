@@ -22,9 +22,10 @@ struct EtcdDirectory {
 
 struct Imported {
   std::int64_t revision = 0;
-  std::string from;         // whose history it is
-  std::size_t members = 0;  // whose votes counted
-  std::size_t found = 0;    // of them, here
+  std::string from;                        // whose history it is
+  std::size_t members = 0;                 // whose votes counted
+  std::size_t found = 0;                   // of them, here
+  std::vector<std::string> warnings = {};  // as a restore of it gives them
   [[nodiscard]] bool majority() const { return 2 * found > members; }
 };
 
