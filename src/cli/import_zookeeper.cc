@@ -9,6 +9,8 @@
 #include "cli/printers.h"
 #include "cli/snapshot_files.h"
 #include "cli/text.h"
+#include "server/ownership.h"
+#include "server/restore.h"
 #include "server/takeover/zookeeper_import.h"
 
 namespace quorate::cli {
@@ -61,9 +63,12 @@ void tell(const Command& command, const server::Config& config, const ZookeeperI
 
 int run(const Command& command, const Options& options) {
   const server::Config config = configuration(options.node);
+  const server::OwnerKeeper owner(config.data, config.log_directory);
   const auto taken =
       server::takeover::import_zookeeper(config, options.node.keyspace, directories_of(options));
   if (!taken) throw Failure{kIo, taken.error()};
+  if (const auto missing = server::unrestored(config); !missing.empty())
+    print_error("Warning: " + missing + "\n");
   tell(command, config, *taken);
   return kOk;
 }

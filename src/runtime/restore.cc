@@ -1,11 +1,14 @@
 #include "runtime/restore.h"
 
+#include <algorithm>
 #include <filesystem>
+#include <map>
 #include <utility>
 
 #include "core/beginning.h"
 #include "replica/state.h"
 #include "replica/state_inspection.h"
+#include "runtime/holdings.h"
 #include "runtime/keyspace.h"
 #include "storage/backup.h"
 #include "storage/crc32c.h"
@@ -106,43 +109,104 @@ std::expected<std::pair<SnapshotMeta, Restored>, std::string> make_state(const s
   return std::pair(meta, *filled);
 }
 
-Step make_log(const std::string& path, const RestoreConfig& config, ClusterId cluster,
-              const SnapshotMeta& meta) {
-  auto disk = storage::open_directory(path);
-  if (!disk) return std::unexpected(disk.error().what);
-  auto log = storage::Wal::open(
-      **disk, {.segment_bytes = config.segment_bytes, .cluster = cluster, .node = config.identity.node});
-  if (!log) return std::unexpected(log.error().what);
-  auto writes = (config.runs ? config.runs->begin_with : config.begin_with)(meta);
+// What the log holds of a keyspace at first. By name, so that the order of restores does not matter.
+struct Beginning {
+  SnapshotMeta state;
+  std::vector<Write> writes;
+};
+using Beginnings = std::map<std::string, Beginning>;
+
+Beginning beginning_of(const RestoreConfig& config, const SnapshotMeta& state) {
+  auto writes = (config.runs ? config.runs->begin_with : config.begin_with)(state);
   if (config.runs) {
     const replica::GenerationRecord record{{0, std::string(config.runs->name), {}}, {}};
     writes.emplace_back(PutRecord{replica::generation_key, codec::encode(record)});
   }
-  log->wal->append(keyspace_id(config.keyspace), writes);
+  return {state, std::move(writes)};
+}
+
+// The keyspaces that earlier restores gave the same node, if it never started and lacks the new ones. Else
+// none.
+std::expected<Beginnings, std::string> restored_before(storage::Disk& disk,
+                                                       std::span<const RestoreConfig> keyspaces) {
+  const RestoreConfig& node = keyspaces.front();
+  const auto kept = load_identity(disk).value_or(std::nullopt);
+  if (!kept || kept->incarnation != 0 || restore_unfinished(node.directory)) return Beginnings();
+  const bool same_cluster = node.id_by_state ? began_differently(kept->cluster, node.identity.cluster)
+                                             : kept->cluster == node.identity.cluster;
+  if (!same_cluster || kept->node != node.identity.node ||
+      first_membership(*kept) != first_membership(node.identity))
+    return Beginnings();
+  const auto held = states_held(node.directory + "/state");
+  if (!held) return std::unexpected(held.error());
+  const auto is_held = [&](const RestoreConfig& each) {
+    return std::ranges::count(*held, each.keyspace) != 0;
+  };
+  const std::string path = node.log_directory.empty() ? node.directory + "/log" : node.log_directory;
+  if (std::ranges::any_of(keyspaces, is_held) || !holds_log(path).value_or(false)) return Beginnings();
+  const auto log_disk = storage::open_directory(path);
+  if (!log_disk) return std::unexpected(log_disk.error().what);
+  auto log = storage::Wal::open(**log_disk, {node.segment_bytes, kept->cluster, kept->node});
+  if (!log) return std::unexpected(log.error().what);
+  Beginnings before;
+  for (const auto& name : *held) {
+    const Recovered& recovered = log->keyspaces[keyspace_id(name)];
+    if (!recovered.snapshot || !recovered.log.empty()) return Beginnings();
+    Beginning& its = before[name] = {*recovered.snapshot, {SnapshotTaken{*recovered.snapshot}}};
+    for (const auto& [key, value] : recovered.records) its.writes.emplace_back(PutRecord{key, value});
+  }
+  return before;
+}
+
+// Other files may be beside them: a node that takes over from etcd has the same --wal-dir.
+std::vector<fs::path> log_files(const std::string& directory) {
+  namespace wal = storage::wal;
+  std::vector<fs::path> files;
+  std::error_code error;
+  for (fs::directory_iterator it(directory, error), end; !error && it != end; it.increment(error)) {
+    const std::string name = it->path().filename().string();
+    if (wal::parse_segment_name(name) || wal::parse_spare_name(name) || wal::parse_newest_name(name) ||
+        wal::parse_damaged_name(name))
+      files.push_back(it->path());
+  }
+  return files;
+}
+
+// It replaces the log of earlier restores, which names another cluster.
+Step make_log(const std::string& path, const RestoreConfig& node, ClusterId cluster, const Beginnings& all) {
+  auto disk = storage::open_directory(path);
+  if (!disk) return std::unexpected(disk.error().what);
+  for (const auto& file : log_files(path)) {
+    if (auto gone = (*disk)->remove(file.filename().string()); !gone)
+      return std::unexpected(gone.error().what);
+  }
+  auto log = storage::Wal::open(
+      **disk, {.segment_bytes = node.segment_bytes, .cluster = cluster, .node = node.identity.node});
+  if (!log) return std::unexpected(log.error().what);
+  for (const auto& [name, its] : all) log->wal->append(keyspace_id(name), its.writes);
   if (auto synced = log->wal->sync(); !synced) return std::unexpected(synced.error().what);
   return {};
 }
 
 // The states come first, because the log names the cluster, whose id depends on them.
-std::expected<Restored, std::string> make(const fs::path& part, std::span<const RestoreConfig> keyspaces) {
+std::expected<Restored, std::string> make(const fs::path& part, std::span<const RestoreConfig> keyspaces,
+                                          Beginnings all) {
   Restored restored;
-  std::vector<SnapshotMeta> states;
-  std::uint32_t checksum = 0;
   for (const auto& config : keyspaces) {
-    auto state = make_state((part / "state" / config.keyspace).string(), config);
+    const auto state = make_state((part / "state" / config.keyspace).string(), config);
     if (!state) return std::unexpected(state.error());
-    const SnapshotMeta& meta = states.emplace_back(std::move(state->first));
-    checksum =
-        storage::crc32c(config.keyspace + " " + to_string(meta.index) + " " + meta.digest.str(), checksum);
+    all[config.keyspace] = beginning_of(config, state->first);
     restored = state->second;
   }
+  std::uint32_t checksum = 0;
+  for (const auto& [name, its] : all)
+    checksum =
+        storage::crc32c(name + " " + to_string(its.state.index) + " " + its.state.digest.str(), checksum);
   const RestoreConfig& node = keyspaces.front();
   restored.cluster = node.id_by_state ? begun_from(node.identity.cluster, checksum) : node.identity.cluster;
   const fs::path log_path = node.log_directory.empty() ? part / "log" : fs::path(node.log_directory);
-  for (std::size_t i = 0; i < keyspaces.size(); ++i) {
-    if (auto log = make_log(log_path.string(), keyspaces[i], restored.cluster, states[i]); !log)
-      return std::unexpected(log.error());
-  }
+  if (auto log = make_log(log_path.string(), node, restored.cluster, all); !log)
+    return std::unexpected(log.error());
   for (const auto& name : {part / "state", part}) {
     if (auto synced = storage::sync_directory_at(name.string()); !synced)
       return std::unexpected(synced.error().what);
@@ -166,31 +230,24 @@ Step clear_the_way(const fs::path& directory) {
   return {};
 }
 
-// Other files may stay: a node that takes over from etcd has the same --wal-dir.
-Step check_log_directory(const std::string& path) {
-  namespace wal = storage::wal;
-  std::error_code error;
-  for (fs::directory_iterator it(path, error), end; !error && it != end; it.increment(error)) {
-    const std::string name = it->path().filename().string();
-    if (wal::parse_segment_name(name) || wal::parse_spare_name(name) || wal::parse_newest_name(name) ||
-        wal::parse_damaged_name(name))
-      return std::unexpected("the log's directory " + path +
-                             " holds a node's log; name another, or move it away");
-  }
-  return {};
-}
-
 // The identity is written first: what a crash leaves is told by `unfinished`, which goes last.
-Step put_in_place(storage::Disk& disk, const fs::path& directory, const Identity& identity) {
+Step put_in_place(storage::Disk& disk, std::span<const RestoreConfig> keyspaces, const Identity& identity) {
   if (auto saved = save_identity(disk, identity); !saved) return saved;
+  const fs::path directory = keyspaces.front().directory;
+  std::vector<fs::path> names;
+  if (keyspaces.front().log_directory.empty()) names.emplace_back("log");
+  for (const auto& each : keyspaces) names.push_back(fs::path("state") / each.keyspace);
   std::error_code error;
-  for (const char* name : {"log", "state"}) {
-    if (!fs::exists(directory / unfinished / name, error)) continue;  // the log may have its place elsewhere
-    fs::rename(directory / unfinished / name, directory / name, error);
+  fs::create_directory(directory / "state", error);
+  for (const auto& name : names) {
+    fs::remove_all(directory / name, error);  // the log of earlier restores
+    if (!error) fs::rename(directory / unfinished / name, directory / name, error);
     if (error) return failed("rename " + (directory / unfinished / name).string(), error);
   }
-  if (auto synced = storage::sync_directory_at(directory.string()); !synced)
-    return std::unexpected(synced.error().what);
+  for (const auto& name : {directory / "state", directory}) {
+    if (auto synced = storage::sync_directory_at(name.string()); !synced)
+      return std::unexpected(synced.error().what);
+  }
   fs::remove_all(directory / unfinished, error);
   if (error) return failed("remove " + (directory / unfinished).string(), error);
   if (auto synced = storage::sync_directory_at(directory.string()); !synced)
@@ -214,20 +271,26 @@ std::expected<Restored, std::string> restore_keyspaces(std::span<const RestoreCo
   auto disk = storage::open_directory(config.directory);  // locks it
   if (!disk) return std::unexpected("data directory " + config.directory + ": " + disk.error().what);
   const fs::path directory = config.directory;
-  if (auto clear = clear_the_way(directory); !clear) return std::unexpected(clear.error());
-  if (auto clear = check_log_directory(config.log_directory); !clear) return std::unexpected(clear.error());
+  auto before = restored_before(**disk, keyspaces);
+  if (!before) return std::unexpected(before.error());
+  if (before->empty()) {
+    if (auto clear = clear_the_way(directory); !clear) return std::unexpected(clear.error());
+    if (!log_files(config.log_directory).empty())
+      return std::unexpected("the log's directory " + config.log_directory +
+                             " holds a node's log; name another, or move it away");
+  }
   const fs::path part = directory / unfinished;
   std::error_code error;
   fs::create_directories(part / "state", error);
   if (error) return std::unexpected("mkdir " + part.string() + ": " + error.message());
-  auto made = make(part, keyspaces);
+  auto made = make(part, keyspaces, *std::move(before));
   if (!made) {
     fs::remove_all(part, error);  // the directory is as it was
     return made;
   }
   Identity identity = config.identity;
   identity.cluster = made->cluster;
-  if (auto placed = put_in_place(**disk, directory, identity); !placed)
+  if (auto placed = put_in_place(**disk, keyspaces, identity); !placed)
     return std::unexpected(placed.error());
   return made;
 }

@@ -25,7 +25,7 @@ struct Restored {
 
 struct RestoreConfig {
   std::string backup;         // the file; as storage::BackupWriter makes it, unless there is `fill`
-  std::string directory;      // of data; holds no node yet
+  std::string directory;      // of data; holds no node yet, or one that lacks this keyspace and never started
   std::string log_directory;  // empty: below the data directory; else it holds no log yet
   Identity identity;          // with all first members
   std::string keyspace;       // the name
@@ -44,7 +44,8 @@ struct RestoreConfig {
   std::function<void(storage::Engine&)> change = nullptr;
 };
 
-// After an error, or a crash, the directory is not taken by a node until a restore has succeeded.
+// After an error, or a crash, the directory is not taken by a node until a restore has succeeded. Keyspaces
+// may be restored one by one, in any order. The restore after a crash drops those that came before.
 [[nodiscard]] std::expected<Restored, std::string> restore(const RestoreConfig& config);
 // The same for one or more keyspaces, which name the same directories and identity. Tells of the last one.
 [[nodiscard]] std::expected<Restored, std::string> restore_keyspaces(
