@@ -188,6 +188,9 @@ Step make_log(const std::string& path, const RestoreConfig& node, ClusterId clus
   return {};
 }
 
+// In an unfinished restore: a link to a log directory apart, once the restore has begun to change that.
+constexpr const char* log_apart = "log-apart";
+
 // The states come first, because the log names the cluster, whose id depends on them.
 std::expected<Restored, std::string> make(const fs::path& part, std::span<const RestoreConfig> keyspaces,
                                           Beginnings all) {
@@ -205,6 +208,11 @@ std::expected<Restored, std::string> make(const fs::path& part, std::span<const 
   const RestoreConfig& node = keyspaces.front();
   restored.cluster = node.id_by_state ? begun_from(node.identity.cluster, checksum) : node.identity.cluster;
   const fs::path log_path = node.log_directory.empty() ? part / "log" : fs::path(node.log_directory);
+  if (!node.log_directory.empty()) {
+    std::error_code error;
+    fs::create_directory_symlink(fs::absolute(log_path, error), part / log_apart, error);
+    if (error) return std::unexpected("link " + (part / log_apart).string() + ": " + error.message());
+  }
   if (auto log = make_log(log_path.string(), node, restored.cluster, all); !log)
     return std::unexpected(log.error());
   for (const auto& name : {part / "state", part}) {
@@ -273,19 +281,20 @@ std::expected<Restored, std::string> restore_keyspaces(std::span<const RestoreCo
   const fs::path directory = config.directory;
   auto before = restored_before(**disk, keyspaces);
   if (!before) return std::unexpected(before.error());
+  const fs::path part = directory / unfinished;
+  std::error_code error;
   if (before->empty()) {
+    const bool own_log = fs::equivalent(part / log_apart, config.log_directory, error);
     if (auto clear = clear_the_way(directory); !clear) return std::unexpected(clear.error());
-    if (!log_files(config.log_directory).empty())
+    if (!own_log && !log_files(config.log_directory).empty())
       return std::unexpected("the log's directory " + config.log_directory +
                              " holds a node's log; name another, or move it away");
   }
-  const fs::path part = directory / unfinished;
-  std::error_code error;
   fs::create_directories(part / "state", error);
   if (error) return std::unexpected("mkdir " + part.string() + ": " + error.message());
   auto made = make(part, keyspaces, *std::move(before));
   if (!made) {
-    fs::remove_all(part, error);  // the directory is as it was
+    if (!fs::is_symlink(part / log_apart, error)) fs::remove_all(part, error);  // all is as it was
     return made;
   }
   Identity identity = config.identity;

@@ -101,7 +101,7 @@ Marks marks_of(const Config& config) {
   };
   if (foreign_data(config).empty()) return marks;
   const fs::path data = config.data;
-  if (closed_to_us(data / "member")) mark(data / "member");
+  mark(data / "member");
   mark(data / "member" / "snap" / "db");
   mark_all(data / "member" / "wal", ".wal");
   mark_all(config.log_directory, ".wal");
@@ -159,7 +159,11 @@ std::expected<std::string, std::string> note_foreign_data(const Config& config, 
   const Marks found = marks_of(config);
   const std::string foreign = foreign_data(config);
   const std::string what = foreign.substr(0, foreign.find(". ", foreign.find(" holds data of ")));
-  if (noted && !fresh && !std::ranges::includes(known, found)) {
+  // A start that could not look into `member` noted only the directory. Its files are not new for being seen.
+  const bool was_closed = known.size() == 1 && known.begin()->starts_with("member ");
+  const bool same =
+      was_closed ? found.empty() || found.contains(*known.begin()) : std::ranges::includes(known, found);
+  if (noted && !fresh && !same) {
     return std::unexpected(
         what +
         ", which came or changed after this node's last start. To go on with the "

@@ -82,6 +82,17 @@ TEST_F(ForeignData, ThatWasImportedMayStayAsItIs) {
   EXPECT_FALSE(note_foreign_data(config_, false)) << "another file of the same size";
 }
 
+TEST_F(ForeignData, IsNotNewForBecomingReadable) {
+  put("member/snap/db");
+  ASSERT_TRUE(note_foreign_data(config_, true));
+  std::string line;
+  for (std::ifstream note(config_.data + "/foreign-files");
+       std::getline(note, line) && !line.starts_with("member ");) {
+  }
+  std::ofstream(config_.data + "/foreign-files") << line << '\n';  // all that a start without rights can note
+  EXPECT_TRUE(note_foreign_data(config_, false));
+}
+
 TEST_F(ForeignData, BesideDataOfAnEarlierReleaseIsWarnedOf) {
   put("member/snap/db");
   EXPECT_THAT(note_foreign_data(config_, false).value(), HasSubstr("does not read that"));

@@ -83,15 +83,15 @@ std::vector<Answer> ask_members(const Config& config, NodeId self,
 
 // A longer list of first members makes another cluster. If the new nodes are a majority of that list, they
 // would serve beside the old ones. A member tells its cluster to whoever asks about a member, so each is
-// asked about itself.
+// asked about itself. One answer counts also where members may lie, since one may be all that the old cluster
+// has.
 std::expected<void, std::string> check_no_other_cluster(const Config& config, ClusterId own,
                                                         const std::shared_ptr<tls::Context>& dial_tls) {
   const auto about_itself = [](NodeId id, const NodeInfo& info) {
     return net::Hello{.peer_urls = info.peer_urls, .claims = id};
   };
-  std::size_t may_lie = members_may_lie(config) ? quorum::byzantine_faults(config.members.size()) : 0;
   for (const auto& view : ask_others(config, dial_tls, about_itself)) {
-    if (!view || view->cluster == own || began_differently(view->cluster, own) || may_lie-- > 0) continue;
+    if (!view || view->cluster == own || began_differently(view->cluster, own)) continue;
     const auto it = std::ranges::find(view->members, view->you, &net::Known::id);
     const bool has_url = it != view->members.end() && !it->peer_urls.empty();
     const char* way =

@@ -148,6 +148,20 @@ std::vector<std::string> warnings_of_store(const storage::Engine& engine) {
   return warnings;
 }
 
+namespace {
+
+std::string consent_file(const Config& config, const Keyspace& keyspace) {
+  return config.data + "/empty-" + keyspace.name;
+}
+
+}  // namespace
+
+void forget_consents(const Config& config) {
+  std::error_code ignored;
+  for (const auto& keyspace : config.keyspaces)
+    std::filesystem::remove(consent_file(config, keyspace), ignored);
+}
+
 std::string unrestored(const Config& config) {
   const auto held = runtime::states_held(config.data + "/state");
   if (!held) return held.error();
@@ -157,7 +171,7 @@ std::string unrestored(const Config& config) {
   }
   std::string words;
   for (const auto& keyspace : config.keyspaces) {
-    const std::string consent = config.data + "/empty-" + keyspace.name;
+    const std::string consent = consent_file(config, keyspace);
     std::error_code ignored;
     if (std::ranges::count(*held, keyspace.name) != 0 || std::filesystem::exists(consent, ignored)) continue;
     words += (words.empty() ? "" : "; ") + ("the keyspace '" + keyspace.name) +

@@ -46,6 +46,8 @@ struct RestoreOptions {
 // For a restored node that has not started yet: which keyspaces have no data, and what to do. Empty if all
 // have.
 [[nodiscard]] std::string unrestored(const Config& config);
+// The consent to begin a keyspace empty holds for one start, and not for a later restore.
+void forget_consents(const Config& config);
 
 // What a store of the etcd model brings along that will not work: alarms, and passwords that cost too much.
 [[nodiscard]] std::vector<std::string> warnings_of_store(const storage::Engine& engine);

@@ -252,6 +252,7 @@ std::expected<void, std::string> check_data(const Config& config, const runtime:
     return std::unexpected(missing);
   const auto warning = note_foreign_data(config, !kept || restored);
   if (!warning) return std::unexpected(warning.error());
+  forget_consents(config);
   if (!warning->empty()) spdlog::warn("{}", *warning);
   return {};
 }

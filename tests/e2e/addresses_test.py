@@ -8,8 +8,8 @@ import sys
 from pathlib import Path
 
 from certificates import Folder
-from cluster import QUORATE, Gateway, run, stop, wait_for
-from members import Site, execute, started
+from cluster import QUORATE, Gateway, free_port, run, stop, wait_for
+from members import DEBIAN_ETCD, Site, execute, started
 
 ANY = 'http://127.0.0.1:0'
 
@@ -87,6 +87,24 @@ def etcds_proxies_say_what_to_use() -> None:
             assert 'load balancer' in execute(program, 'gateway', 'start', fails=True)
 
 
+def etcds_own_proxies_work_in_front_of_a_node() -> None:
+    with Site() as site:
+        [member] = started(site.members('n'))
+        for proxy, more in (('gateway', []), ('grpc-proxy', ['--data-dir', str(site.folder / 'proxy')])):
+            address = f'127.0.0.1:{free_port()}'
+            site.spawn(DEBIAN_ETCD, proxy, 'start', '--endpoints', member.client, '--listen-addr', address, *more,
+                       stderr=subprocess.DEVNULL)
+            ctl = ['env', 'ETCDCTL_API=3', 'etcdctl', '--endpoints', address, '--dial-timeout=30s', '--command-timeout=30s']
+            revision = member.revision()
+            lease = execute(*ctl, 'lease', 'grant', '600').split()[1]
+            execute(*ctl, 'put', proxy, 'through', '--lease', lease)
+            assert 'keepalived' in execute(*ctl, 'lease', 'keep-alive', '--once', lease)
+            assert execute(*ctl, 'get', proxy) == f'{proxy}\nthrough\n'
+            watch = site.spawn(*ctl, 'watch', proxy, f'--rev={revision + 1}', stdout=subprocess.PIPE)
+            assert watch.stdout and [watch.stdout.readline() for _ in range(3)] == ['PUT\n', f'{proxy}\n', 'through\n']
+
+
 if __name__ == '__main__':
     sys.exit(run([clients_come_by_unix_sockets, port_zero_is_chosen_logged_and_advertised,
-                  discovery_is_ignored_once_there_is_data, etcds_proxies_say_what_to_use]))
+                  discovery_is_ignored_once_there_is_data, etcds_proxies_say_what_to_use,
+                  etcds_own_proxies_work_in_front_of_a_node]))

@@ -151,8 +151,22 @@ def a_keyspace_begins_empty_only_when_told_to() -> None:
         process = node.start()
         assert node.values() == ['a', None]
         stop(process)
+        assert not (site.folder / 'n1/empty-b').exists(), 'the consent would hold for a later restore too'
         shutil.rmtree(site.folder / 'n1/state/b')
         assert 'there already' in execute(QUORATE, *node.restore(file, 'b'), fails=True), 'the node has run'
+
+
+def a_restore_with_its_log_apart_runs_again_after_a_crash() -> None:
+    with Site() as site:
+        files = {name: snapshot_with(site, name) for name in 'ab'}
+        node = Node(site, 1, [free_port()], f'log = "{site.folder}/log"')
+        warnings_of(*node.restore(files['a'], 'a'))
+        (site.folder / 'n1/restoring').mkdir()  # as a crash leaves it, once the log is being written
+        (site.folder / 'n1/restoring/log-apart').symlink_to(site.folder / 'log')
+        for name in 'ab':
+            warnings_of(*node.restore(files[name], name))
+        node.start()
+        assert node.values() == ['a', 'b']
 
 
 def an_alarm_that_comes_along_is_named() -> None:
@@ -175,5 +189,6 @@ def an_alarm_that_comes_along_is_named() -> None:
 
 if __name__ == '__main__':
     sys.exit(run([a_restored_member_directory_is_not_passed_over, keyspaces_are_restored_one_by_one_in_any_order,
-                  a_keyspace_begins_empty_only_when_told_to, an_alarm_that_comes_along_is_named] +
+                  a_keyspace_begins_empty_only_when_told_to, a_restore_with_its_log_apart_runs_again_after_a_crash,
+                  an_alarm_that_comes_along_is_named] +
                  ([what_root_writes_belongs_to_the_service] if os.geteuid() == 0 else [])))
