@@ -9,6 +9,8 @@
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
 
+#include "tls/distinguished_name.h"
+
 namespace quorate::tls {
 
 namespace {
@@ -102,11 +104,7 @@ void Channel::send_now(std::string_view plain) {
 std::string Channel::peer_subject() const {
   const auto* shown = SSL_get0_peer_certificate(connection_.get());
   if (shown == nullptr) return {};
-  const std::unique_ptr<BIO, decltype(&BIO_free)> text(BIO_new(BIO_s_mem()), &BIO_free);
-  X509_NAME_print_ex(text.get(), X509_get_subject_name(shown), 0, XN_FLAG_RFC2253 & ~ASN1_STRFLGS_ESC_MSB);
-  char* bytes = nullptr;
-  const auto size = BIO_get_mem_data(text.get(), &bytes);
-  return size <= 0 ? std::string() : std::string(bytes, static_cast<std::size_t>(size));
+  return distinguished_name(X509_get_subject_name(shown));
 }
 
 std::string_view Channel::output() const {
