@@ -75,5 +75,14 @@ TEST(ZookeeperWords, ArePagesToo) {
   EXPECT_THAT(fetch("/commands/envi"), HasSubstr("zookeeper.version"));
 }
 
+TEST(ZookeeperWords, LargeSumsKeepAllTheirDigits) {
+  testing::Served served;
+  served.port.counts.updates.note(1234.5678);
+  const std::string numbers = ask_word(served, "mntr");
+  EXPECT_THAT(numbers, HasSubstr("\nzk_sum_updatelatency\t1234568\n"));
+  EXPECT_THAT(numbers, HasSubstr("\nzk_avg_updatelatency\t1234567.8\n"));
+  EXPECT_THAT(numbers, HasSubstr("\nzk_local_sessions\t0\n"));
+}
+
 }  // namespace
 }  // namespace quorate::api::zookeeper

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "api/zookeeper/port.h"
+#include "api/zookeeper/subjects.h"
 #include "api/zookeeper/words.h"
 
 namespace quorate::api::zookeeper {
@@ -125,6 +126,8 @@ void Conversation::greet(std::string_view frame) {
   jute::read(in, request);
   if (!in.ok()) return refuse("its first message is not a ZooKeeper connect request");
   if (!port_.admit(*this)) {
+    if (const auto all = port_.conversations().size(); all != 0 && all == port_.settings().max_connections)
+      return refuse(fmt::format("the server has {} connections already, as many as maxCnxns allows", all));
     return refuse(
         fmt::format("it has {} connections from this host already, as many as maxClientCnxns allows",
                     port_.settings().max_from_host));
@@ -178,9 +181,10 @@ void Conversation::opened(const replica::Outcome<Bytes>& outcome) {
   request.session = response->session;
   request.attachment = attachment_;
   request.identities.push_back({"ip", std::string(host_of(remote_))});
-  if (auto subject = connection_.transport().subject(); !subject.empty())
-    request.identities.push_back({"x509", std::move(subject)});
-  if (port_.settings().skip_acl) request.identities.push_back(znode::super_identity());
+  const std::string subject = connection_.transport().subject();
+  for (auto& spelling : spellings_of(subject)) request.identities.push_back({"x509", std::move(spelling)});
+  if (port_.settings().skip_acl || (!subject.empty() && subject == port_.settings().super_subject))
+    request.identities.push_back(znode::super_identity());
   request.enforce_quota = port_.settings().enforce_quota;
   pulse_.emplace(port_.pulses(), response->session, milliseconds(response->timeout));
   greet_back(answer.body.view());
@@ -200,9 +204,10 @@ void Conversation::prove(const znode::RequestHeader& header, std::string_view bo
   // Every command carries the identities into the log.
   constexpr std::size_t most_identities = 256;
   constexpr std::size_t longest_proof = 4096;
-  if (packet && packet->scheme == "digest" && identities.size() < most_identities &&
+  const std::string& algorithm = port_.settings().digest_algorithm;
+  if (packet && packet->scheme == "digest" && !algorithm.empty() && identities.size() < most_identities &&
       packet->auth.size() <= longest_proof) {
-    auto proven = znode::digest_identity(packet->auth);
+    auto proven = znode::digest_identity(packet->auth, algorithm.c_str());
     if (proven.id == port_.settings().super_digest && !known("super"))
       identities.push_back(znode::super_identity());
     if (std::ranges::find(identities, proven) == identities.end()) identities.push_back(std::move(proven));
@@ -247,6 +252,7 @@ void Conversation::give_up() {
   if (connection_.transport().blocked()) {  // it will not be read, and is not kept for that
     events_.clear();
     output_ = {};
+    output_bytes_ = 0;
   }
   end();
   connection_.flush_soon();

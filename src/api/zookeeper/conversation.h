@@ -36,7 +36,7 @@ class Conversation final : public http::Session, private znode::Client {
 
   [[nodiscard]] bool received(std::string_view data) override;
   [[nodiscard]] bool produce(std::string& out, std::size_t about) override;
-  [[nodiscard]] bool over() const override { return ended_ && asked_.empty(); }
+  [[nodiscard]] bool over() const override { return ended_ && asked_.empty() && output_bytes_ == 0; }
   [[nodiscard]] bool idle() const override { return false; }
   [[nodiscard]] bool reading_head() const override { return stage_ == Stage::greeting; }
   void tick(Clock::time_point now) override;

@@ -41,7 +41,7 @@ void add_times(std::vector<Number>& all, const std::string& name, const Duration
   const auto count = static_cast<double>(total(times));
   all.push_back({"avg_" + name, count == 0 ? 0 : times.sum * 1e3 / count});
   all.push_back({"cnt_" + name, count, true});
-  all.push_back({"sum_" + name, times.sum * 1e3, true});
+  all.push_back({"sum_" + name, std::round(times.sum * 1e3), true});
   for (const auto& [tag, part] : quantiles)
     all.push_back({fmt::format("{}_{}", tag, name), quantile(times, part)});
 }
@@ -113,8 +113,10 @@ std::vector<Number> plain_numbers(const Port& port) {
 }  // namespace
 
 std::string shown(double value) {
-  if (value == std::floor(value)) return fmt::format("{:.0f}", value);
-  return fmt::format("{:.4g}", value);
+  std::string text = fmt::format("{:.4f}", value);  // ZooKeeper keeps four places
+  text.erase(text.find_last_not_of('0') + 1);
+  if (text.ends_with('.')) text.pop_back();
+  return text;
 }
 
 std::vector<Number> numbers(const Port& port) {

@@ -27,6 +27,10 @@ std::size_t Port::unanswered() const {
 std::chrono::steady_clock::duration Port::uptime() const { return std::chrono::steady_clock::now() - begun_; }
 
 bool Port::admit(Conversation& conversation) {
+  if (settings_.max_connections != 0 && conversations_.size() >= settings_.max_connections) {
+    ++counts.rejected;
+    return false;
+  }
   auto& from_host = by_host_.try_emplace(std::string(host_of(conversation.remote())), 0).first->second;
   if (settings_.max_from_host != 0 && from_host >= settings_.max_from_host) {
     ++counts.rejected;

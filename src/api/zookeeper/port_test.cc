@@ -231,6 +231,48 @@ TEST(ZookeeperPort, AnIdentityHoldsForWhatFollows) {
   EXPECT_EQ(client.reply().error, znode::Error::auth_failed);
 }
 
+TEST(ZookeeperPort, PasswordsAreHashedAsConfigured) {
+  Served served({.digest_algorithm = "SHA256"});
+  WireClient client(served);
+  client.open(7);
+  client.ask(znode::xid::auth, OpCode::auth, znode::AuthPacket{0, "digest", "ann:pw"});
+  EXPECT_EQ(client.reply().error, znode::Error::ok);
+  EXPECT_EQ(served.node.scripted.identities.back().id, "ann:lh/UWcNZdWum7ZlLKb8d+B5iAz+4cYtt89t5HkHobpM=");
+
+  Served without({.digest_algorithm = ""});
+  WireClient refused(without);
+  refused.open(7);
+  refused.ask(znode::xid::auth, OpCode::auth, znode::AuthPacket{0, "digest", "ann:pw"});
+  EXPECT_EQ(refused.reply().error, znode::Error::auth_failed);
+}
+
+TEST(ZookeeperPort, ConnectionsBeyondTheBoundOfAllHostsAreClosed) {
+  Served served({.max_connections = 1});
+  WireClient first(served);
+  first.open(7);
+  WireClient second(served);
+  second.greet();
+  EXPECT_TRUE(second.raw().until_closed());
+  EXPECT_EQ(served.port.counts.rejected, 1U);
+}
+
+TEST(ZookeeperPort, ATickBetweenTheLastAnswerAndItsWritingDoesNotDropIt) {
+  Served served;
+  http::Connection* accepted = nullptr;
+  served.listener->speak([&](http::Connection& connection) {
+    accepted = &connection;
+    return served.port.speaker()(connection);
+  });
+  WireClient client(served);
+  client.open(7);
+  client.ask(5, OpCode::close_session, node_a);
+  ASSERT_TRUE(client.raw().until([&] { return served.node.proposed.size() == 1; }));
+  served.node.commit();
+  accepted->tick();
+  EXPECT_EQ(client.reply().xid, 5);
+  EXPECT_TRUE(client.raw().until_closed());
+}
+
 TEST(ZookeeperPort, WhoGoesOnElsewhereIsClosed) {
   Served served;
   WireClient client(served);

@@ -38,6 +38,10 @@ struct Settings {
   int init_limit = 10;
   int sync_limit = 5;
   std::string members = {};  // `server.1=…` lines; empty for one server by itself
+
+  std::string digest_algorithm = "SHA1";  // of passwords, by OpenSSL's name; empty: nobody logs in by one
+  std::string super_subject = {};         // who shows a certificate with it may do everything
+  std::size_t max_connections = 0;        // from all hosts: maxCnxns; 0: any number
 };
 
 }  // namespace quorate::api::zookeeper

@@ -114,10 +114,13 @@ bool network_contains(std::string_view network, std::string_view address) {
   return difference >> (8 - net.bits % 8) == 0;
 }
 
-Identity digest_identity(std::string_view user_and_password) {
+Identity digest_identity(std::string_view user_and_password, const char* algorithm) {
   unsigned char hash[EVP_MAX_MD_SIZE];
-  unsigned int size = 0;
-  EVP_Digest(user_and_password.data(), user_and_password.size(), hash, &size, EVP_sha1(), nullptr);
+  std::size_t size = 0;
+  // A system may forbid an algorithm. The client then proves what no access list can name.
+  if (EVP_Q_digest(nullptr, algorithm, nullptr, user_and_password.data(), user_and_password.size(), hash,
+                   &size) != 1)
+    return {"digest", ":"};
   unsigned char text[2 * EVP_MAX_MD_SIZE];
   const int length = EVP_EncodeBlock(text, hash, static_cast<int>(size));
   std::string id(user_and_password.substr(0, user_and_password.find(':')));

@@ -101,8 +101,8 @@ struct Answer {
 [[nodiscard]] std::string password_of(std::int64_t session);
 
 // What a client says in `auth` with the scheme "digest", `user:password`, as the identity it proves:
-// `user:` and a hash.
-[[nodiscard]] Identity digest_identity(std::string_view user_and_password);
+// `user:` and a hash. The algorithm has OpenSSL's name.
+[[nodiscard]] Identity digest_identity(std::string_view user_and_password, const char* algorithm = "SHA1");
 // The one that may do everything. A server adds it to the identities of who proves the digest that is
 // configured as super's, and to everybody's where access lists are switched off.
 [[nodiscard]] inline Identity super_identity() { return {"super", ""}; }
