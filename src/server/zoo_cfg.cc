@@ -2,17 +2,19 @@
 
 #include <algorithm>
 #include <charconv>
+#include <filesystem>
 #include <fstream>
-#include <set>
-#include <sstream>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "server/properties.h"
+#include "server/reachable.h"
 #include "server/section.h"
 #include "server/setting.h"
 #include "server/zoo_members.h"
+#include "server/zoo_properties.h"
+#include "server/zoo_security.h"
 
 namespace quorate::server {
 namespace {
@@ -21,27 +23,23 @@ constexpr std::string_view server_prefix = "server.";
 
 class ZooCfg {
  public:
-  ZooCfg(const std::string& text, std::string file) : file_(std::move(file)), all_(parse_properties(text)) {
-    for (auto& [key, property] : all_) places_[key] = fmt::format("{}:{}", file_, property.line);
-  }
+  ZooCfg(const std::string& text, const std::string& file) : all_(text, file) {}
 
   Config read() {
-    add_dynamic_file();
-    config_.source = file_;
+    config_.source = all_.file();
     config_.cluster = "zookeeper";
-    config_.data = take("dataDir");
-    if (config_.data.empty()) fail("dataDir", "is not set: the directory that holds the server's state");
-    config_.log_directory = take("dataLogDir");
-    if (config_.log_directory == config_.data) config_.log_directory.clear();
-    if (!config_.log_directory.empty()) config_.log_directory += "/log";
     keyspace_.name = "zookeeper";
     keyspace_.model = "zookeeper";
     keyspace_.protocol = zookeepers_protocol;
     keyspace_.protocol_at_first = true;  // there is no key to name another that it was changed to
-    read_quorum_tls();
+    read_directories();
+    if (all_.flag("sslQuorum")) config_.peer_tls = read_zoo_tls(all_, ZooPort::servers);
     read_servers();
     read_client_ports();
-    read_tls();
+    if (std::ranges::any_of(keyspace_.listen, &net::Address::tls))
+      keyspace_.tls = read_zoo_tls(all_, ZooPort::clients);
+    read_zoo_access(all_, config_, keyspace_.zookeeper);
+    read_timeouts();
     read_limits();
     read_pages();
     tell_the_rest();
@@ -51,72 +49,51 @@ class ZooCfg {
   }
 
  private:
-  [[noreturn]] void fail(const std::string& key, const std::string& why) const {
-    const auto place = places_.find(key);
-    throw Wrong{(place == places_.end() ? file_ : place->second) + ": " + key + ": " + why};
+  std::uint16_t port(const std::string& key, std::uint16_t fallback) {
+    return static_cast<std::uint16_t>(all_.number(key, fallback, 0, UINT16_MAX));
   }
 
-  std::string take(const std::string& key) {
-    const auto found = all_.find(key);
-    if (found == all_.end()) return {};
-    std::string value = std::move(found->second.value);
-    all_.erase(found);
-    return value;
-  }
-  template <class Number>
-  Number number(const std::string& key, Number fallback, Number low, Number high) {
-    const std::string text = take(key);
-    if (text.empty()) return fallback;
-    Number value{};
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (error != std::errc() || end != text.data() + text.size() || value < low || value > high)
-      fail(key, fmt::format("\"{}\" must be a whole number from {} to {}", text, low, high));
-    return value;
-  }
-  bool flag(const std::string& key, bool fallback) {
-    std::string text = take(key);
-    std::ranges::transform(text, text.begin(), [](unsigned char c) { return std::tolower(c); });
-    if (text.empty()) return fallback;
-    if (text != "true" && text != "false" && text != "yes" && text != "no")
-      fail(key, "\"" + text + "\" must be true or false");
-    return text == "true" || text == "yes";
-  }
-  Duration milliseconds(const std::string& key, int fallback) {
-    return std::chrono::milliseconds(std::max(0, number(key, fallback, -1, 86'400'000)));  // -1: the default
-  }
+  void read_directories() {
+    config_.data = all_.take("dataDir");
+    if (config_.data.empty()) all_.fail("dataDir", "is not set: the directory that holds the server's state");
+    Zookeeper& zookeeper = keyspace_.zookeeper;
+    const std::string log = zookeeper.data_log_directory = all_.take("dataLogDir");
+    if (!log.empty() && log != config_.data) config_.log_directory = log + "/log";
+    zookeeper.trust_empty_snapshot = all_.flag("snapshot.trust.empty");
+    zookeeper.ttl_of_353 = all_.flag("emulate353TTLNodes");
+    if (!all_.flag("extendedTypesEnabled")) zookeeper.ttl_of_353 = false;
 
-  void add_dynamic_file() {
-    const std::string name = take("dynamicConfigFile");
-    if (name.empty()) return;
-    std::ifstream file(name);
-    std::ostringstream text;
-    if (!file || !(text << file.rdbuf())) fail("dynamicConfigFile", name + " can not be read");
-    for (auto& [key, property] : parse_properties(text.str())) {
-      if (key == "version") continue;
-      places_[key] = fmt::format("{}:{}", name, property.line);
-      all_[key] = std::move(property);
+    // Both keep a server from starting empty when its disk is not mounted.
+    const auto exists = [](const std::string& path) {
+      std::error_code ignored;
+      return std::filesystem::exists(path, ignored);
+    };
+    if (!all_.flag("datadir.autocreate", true)) {
+      for (const std::string& directory : {config_.data, log}) {
+        if (!directory.empty() && !exists(directory))
+          all_.fail("datadir.autocreate", "is off, and " + directory + " does not exist");
+      }
+    }
+    if (!all_.flag("db.autocreate", true) && !exists(config_.data + "/identity") &&
+        !exists(config_.data + "/version-2") && !exists(config_.data + "/initialize")) {
+      all_.fail("db.autocreate", "is off, and " + config_.data +
+                                     " holds no data. For a new server, create the file initialize there");
     }
   }
 
   std::map<std::uint64_t, ZooServer> server_lines() {
     std::map<std::uint64_t, ZooServer> servers;
-    for (auto at = all_.begin(); at != all_.end();) {
-      const std::string key = at->first;
-      if (!key.starts_with(server_prefix)) {
-        ++at;
-        continue;
-      }
+    for (const std::string& key : all_.left(std::string(server_prefix))) {
       std::uint64_t id = 0;
       const char* end = key.data() + key.size();
       const auto parsed = std::from_chars(key.data() + server_prefix.size(), end, id);
       if (parsed.ec != std::errc() || parsed.ptr != end || id > highest_server_number)
-        fail(key, fmt::format("a server has a number from 0 to {}", highest_server_number));
-      auto server = parse_zoo_server(at->second.value);
-      if (!server) fail(key, server.error());
-      if (server->has_more) warn(key, "of its addresses only the first is used");
+        all_.fail(key, fmt::format("a server has a number from 0 to {}", highest_server_number));
+      auto server = parse_zoo_server(all_.take(key));
+      if (!server) all_.fail(key, server.error());
+      if (server->has_more) all_.warn(key, "of its addresses only the first is used");
       server->peer.tls = config_.peer_tls.has_value();
       servers[id] = std::move(*server);
-      at = all_.erase(at);
     }
     return servers;
   }
@@ -128,24 +105,24 @@ class ZooCfg {
     if (!std::getline(file, line)) {
       throw Wrong{
           fmt::format("{}: can not be read; of the {} servers in {} it says which one this is, by its number",
-                      name, servers.size(), file_)};
+                      name, servers.size(), all_.file())};
     }
     const auto text = trimmed(line);
     std::uint64_t id = 0;
     const auto parsed = std::from_chars(text.begin(), text.end(), id);
     const bool is_number = parsed.ec == std::errc() && parsed.ptr == text.end();
     if (!is_number || !servers.contains(id))
-      throw Wrong{fmt::format("{}:1: \"{}\" is not the number of a server in {}", name, text, file_)};
+      throw Wrong{fmt::format("{}:1: \"{}\" is not the number of a server in {}", name, text, all_.file())};
     return id;
   }
 
   void read_servers() {
     const auto servers = server_lines();
-    const bool ensemble = servers.size() >= (flag("standaloneEnabled", true) ? 2U : 1U);
+    const bool ensemble = servers.size() >= (all_.flag("standaloneEnabled", true) ? 2U : 1U);
     std::uint64_t mine = servers.empty() ? 1 : servers.begin()->first;
     if (servers.size() >= 2) mine = my_id(servers);
     config_.id = id_of_server(mine);
-    keyspace_.zookeeper.reconfig = flag("reconfigEnabled", false);
+    keyspace_.zookeeper.reconfig = all_.flag("reconfigEnabled");
     for (const auto& [id, line] : servers) {
       if (ensemble) keyspace_.zookeeper.servers += fmt::format("{}={}\n", key_of(id), to_string(line));
       if (line.observer) config_.observers.insert(id_of_server(id));
@@ -153,7 +130,7 @@ class ZooCfg {
           .name = key_of(id), .peer_urls = {net::to_url(line.peer)}, .client_urls = {}};
     }
     if (!servers.empty() && config_.observers.size() == servers.size())
-      fail(key_of(servers.begin()->first), "all servers are observers: none has a vote");
+      all_.fail(key_of(servers.begin()->first), "all servers are observers: none has a vote");
     read_peer_type();
     if (const auto own = servers.find(mine); own != servers.end()) {
       if (own->second.client) keyspace_.listen.push_back(*own->second.client);
@@ -165,142 +142,121 @@ class ZooCfg {
     if (!ensemble) own.peer_urls.clear();  // ZooKeeper runs by itself then, too
     config_.peer_urls = own.peer_urls;
     keyspace_.zookeeper.server = static_cast<std::uint8_t>(config_.id.value);
-    if (flag("quorumListenOnAllIPs", false)) {
+    if (all_.flag("quorumListenOnAllIPs")) {
       for (auto& address : config_.listen_peers) address.host = "0.0.0.0";
     }
   }
   // It repeats what the list of servers says of this one. Where they differ, the list counts.
   void read_peer_type() {
-    const std::string type = take("peerType");
+    const std::string type = lower_case(all_.take("peerType"));
     if (type.empty()) return;
     if (type != "observer" && type != "participant")
-      fail("peerType", "\"" + type + "\" must be observer or participant");
+      all_.fail("peerType", "\"" + type + "\" must be observer or participant");
     const bool observes = config_.observers.contains(config_.id);
     if ((type == "observer") != observes)
-      warn("peerType", fmt::format("{} says that this server {} vote, and that counts",
-                                   key_of(server_number(config_.id)), observes ? "has no" : "has a"));
+      all_.warn("peerType", fmt::format("{} says that this server {} vote, and that counts",
+                                        key_of(server_number(config_.id)), observes ? "has no" : "has a"));
   }
   static std::string key_of(std::uint64_t id) { return std::string(server_prefix) + std::to_string(id); }
 
   void read_client_ports() {
     const auto read_port = [&](const std::string& port_key, const std::string& address_key, bool tls) {
-      const auto port = number<std::uint16_t>(port_key, 0, 0, 65535);
-      std::string host = take(address_key);
+      const std::uint16_t number = port(port_key, 0);
+      std::string host = all_.take(address_key);
       if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-      if (port == 0 && !host.empty()) fail(address_key, "is set, and " + port_key + " is not");
-      if (port != 0) keyspace_.listen.push_back({host.empty() ? "0.0.0.0" : host, port, tls});
+      if (number == 0 && !host.empty()) all_.fail(address_key, "is set, and " + port_key + " is not");
+      if (number != 0) keyspace_.listen.push_back({host.empty() ? "0.0.0.0" : host, number, tls});
     };
     const auto from_line = std::exchange(keyspace_.listen, {});
     read_port("clientPort", "clientPortAddress", false);
-    if (keyspace_.listen.empty()) keyspace_.listen = from_line;
+    // A clientPort without an address must not open what the server's line keeps to one address.
+    const auto narrows = [](const net::Address& line, const net::Address& keys) {
+      return line.port == keys.port && is_wildcard(keys.host);
+    };
+    if (keyspace_.listen.empty() || (!from_line.empty() && narrows(from_line[0], keyspace_.listen[0])))
+      keyspace_.listen = from_line;
     read_port("secureClientPort", "secureClientPortAddress", true);
-    if (keyspace_.listen.empty()) fail("clientPort", "is not set: where clients connect, usually 2181");
+    if (keyspace_.listen.empty()) all_.fail("clientPort", "is not set: where clients connect, usually 2181");
   }
 
-  // `prefix` is "ssl." for clients and "ssl.quorum." for links between servers. `asker` is the key that needs
-  // it.
-  tls::Settings read_stores(const std::string& prefix, const std::string& asker, bool always_trust) {
-    const auto pem = [&](const std::string& store) {
-      const std::string key = prefix + store + ".location";
-      std::string file = take(key);
-      const std::string type = take(prefix + store + ".type");
-      if (file.empty()) fail(key, "is not set, and " + asker + " needs it");
-      if (!file.ends_with(".pem") && type != "PEM" && type != "pem")
-        fail(key, file + " is no .pem file; `openssl pkcs12 -nodes` makes one of a PKCS12 store");
-      return file;
+  void read_timeouts() {
+    Zookeeper& zookeeper = keyspace_.zookeeper;
+    constexpr std::int32_t most_ticks = 20;
+    const std::int32_t tick = all_.number("tickTime", 3000, 1, INT32_MAX / most_ticks);
+    const auto timeout = [&](const char* key, std::int32_t ticks) {
+      const std::int32_t told = all_.number(key, -1);
+      return std::chrono::milliseconds(told == -1 ? ticks * tick : std::max(told, 1));
     };
-    std::string wanted = take(prefix + "clientAuth");
-    std::ranges::transform(wanted, wanted.begin(), [](unsigned char c) { return std::tolower(c); });
-    tls::Settings tls;
-    tls.verify = wanted.empty() || wanted == "need";
-    if (wanted == "want") warn(prefix + "clientAuth", "clients are asked for no certificate");
-    if (!tls.verify && wanted != "want" && wanted != "none")
-      fail(prefix + "clientAuth", "must be need, want or none");
-    tls.names.certificate = tls.names.key = prefix + "keyStore.location";
-    tls.names.ca = prefix + "trustStore.location";
-    tls.certificate = tls.key = pem("keyStore");
-    if (tls.verify || always_trust) tls.ca = pem("trustStore");
-    return tls;
-  }
-  void read_quorum_tls() {
-    if (flag("sslQuorum", false)) config_.peer_tls = read_stores("ssl.quorum.", "sslQuorum", true);
-  }
-  void read_tls() {
-    if (std::ranges::any_of(keyspace_.listen, &net::Address::tls))
-      keyspace_.tls = read_stores("ssl.", "secureClientPort", false);
+    zookeeper.tick = std::chrono::milliseconds(tick);
+    zookeeper.min_session_timeout = timeout("minSessionTimeout", 2);
+    zookeeper.max_session_timeout = timeout("maxSessionTimeout", most_ticks);
+    if (zookeeper.min_session_timeout > zookeeper.max_session_timeout)
+      all_.fail("minSessionTimeout", "must not be above maxSessionTimeout");
   }
 
   void read_limits() {
     Zookeeper& zookeeper = keyspace_.zookeeper;
-    zookeeper.tick = milliseconds("tickTime", 2000);
-    if (zookeeper.tick == Duration::zero()) fail("tickTime", "must be above 0");
-    zookeeper.min_session_timeout = milliseconds("minSessionTimeout", 0);
-    zookeeper.max_session_timeout = milliseconds("maxSessionTimeout", 0);
-    const Duration least = zookeeper.min_session_timeout == Duration::zero() ? 2 * zookeeper.tick
-                                                                             : zookeeper.min_session_timeout;
-    const Duration most = zookeeper.max_session_timeout == Duration::zero() ? 20 * zookeeper.tick
-                                                                            : zookeeper.max_session_timeout;
-    if (least > most) fail("minSessionTimeout", "must not be above maxSessionTimeout");
-    zookeeper.max_client_connections = number<std::uint64_t>("maxClientCnxns", 60, 0, 1'000'000);
-    zookeeper.max_request_bytes =
-        number<std::uint64_t>("jute.maxbuffer", zookeeper.max_request_bytes, 1024, largest_request_bytes);
-    zookeeper.words = split(take("4lw.commands.whitelist"), ',');
+    const auto count = [&](const char* key, std::int32_t fallback) {  // 0 and below: any number
+      return static_cast<std::uint64_t>(std::max(0, all_.number(key, fallback)));
+    };
+    zookeeper.max_client_connections = count("maxClientCnxns", 60);
+    zookeeper.max_connections = count("maxCnxns", 0);
+    const auto bytes = static_cast<std::uint64_t>(all_.number("jute.maxbuffer", 0xfffff, 1));
+    if (bytes > largest_request_bytes)
+      all_.warn("jute.maxbuffer", fmt::format("a request has at most {} bytes here", largest_request_bytes));
+    zookeeper.max_request_bytes = std::min(bytes, largest_request_bytes);
+    zookeeper.max_stored_bytes = bytes;
+    zookeeper.words = split(all_.take("4lw.commands.whitelist"), ',');
     zookeeper.words.emplace_back("srvr");  // ZooKeeper always allows it: `zkServer.sh status` asks it
-    zookeeper.super_digest = take("DigestAuthenticationProvider.superDigest");
-    zookeeper.skip_acl = flag("skipACL", false);
-    zookeeper.enforce_quota = flag("enforceQuota", false);
+    zookeeper.enforce_quota = all_.flag("enforceQuota");
   }
 
   void read_pages() {
     keyspace_.zookeeper.metrics_may_fail = true;
-    const auto add = [&](const std::string& host, std::uint16_t port) {
-      keyspace_.listen_metrics.push_back({host.empty() ? "0.0.0.0" : host, port});
+    const auto add = [&](const std::string& host, std::uint16_t number) {
+      keyspace_.listen_metrics.push_back({host.empty() ? "0.0.0.0" : host, number});
     };
-    const std::string host = take("admin.serverAddress");
-    const auto port = number<std::uint16_t>("admin.serverPort", 8080, 1, 65535);
-    if (flag("admin.enableServer", true)) add(host, port);
-    const std::string provider = take("metricsProvider.className");
-    const std::string metrics_host = take("metricsProvider.httpHost");
-    const auto metrics_port = number<std::uint16_t>("metricsProvider.httpPort", 7000, 1, 65535);
-    if (provider.contains("Prometheus")) add(metrics_host, metrics_port);
-  }
-
-  void warn(const std::string& key, const std::string& why) {
-    config_.warnings.push_back(places_.at(key) + ": " + key + ": " + why);
+    const std::string host = all_.take("admin.serverAddress");
+    const std::uint16_t admin_port = port("admin.serverPort", 8080);
+    if (const std::string on = lower_case(all_.take("admin.enableServer")); on != "false" && on != "no") {
+      add(host, admin_port);
+      if (all_.demands("admin.forceHttps"))
+        all_.fail("admin.forceHttps",
+                  "is not supported, and ignoring it would serve the commands in plain "
+                  "text; set admin.enableServer=false");
+      if (all_.demands("admin.portUnification")) all_.warn("admin.portUnification", "the port speaks no TLS");
+      if (const std::string url = all_.take("admin.commandURL"); !url.empty() && url != "/commands")
+        all_.warn("admin.commandURL", "the commands are at /commands");
+    }
+    const std::string metrics_host = all_.take("metricsProvider.httpHost");
+    const std::uint16_t metrics_port = port("metricsProvider.httpPort", 7000);
+    if (!all_.take("metricsProvider.className").contains("Prometheus")) return;
+    add(metrics_host, metrics_port);
+    for (const std::string& key : all_.left("metricsProvider.ssl."))
+      all_.fail(key, "is not supported, and ignoring it would serve the metrics in plain text");
   }
 
   // What changes the promises that clients or operators count on is a warning each.
   void tell_the_rest() {
-    const auto on = [&](const std::string& key) {
-      const auto found = all_.find(key);
-      return found != all_.end() && found->second.value != "false" && found->second.value != "no";
-    };
-    for (const char* key : {"sessionRequireClientSASLAuth", "enforce.auth.enabled"}) {
-      if (on(key))
-        fail(key,
-             "is not supported, and ignoring it would let every client in; use secureClientPort or access "
-             "lists");
-    }
-    if (on("readonlymode.enabled")) warn("readonlymode.enabled", "a server without a quorum serves no reads");
-    if (on("portUnification")) warn("portUnification", "a port speaks TLS, or does not");
-    if (all_.contains("forceSync") && !on("forceSync"))
-      warn("forceSync", "every change is written to disk before it is answered");
+    if (all_.demands("readonlymode.enabled"))
+      all_.warn("readonlymode.enabled", "a server without a quorum serves no reads");
+    if (all_.take("forceSync") == "no")
+      all_.warn("forceSync", "every change is written to disk before it is answered");
     std::string rest;
-    for (const auto& [key, property] : all_) {
-      if (key.starts_with("group.") || key.starts_with("weight.")) {
-        warn(key, "a majority of the servers decides; groups and weights do not count");
-      } else if (key.starts_with("authProvider.") || key.starts_with("quorum.auth.")) {
-        warn(key, "SASL authentication is not supported");
+    for (const std::string& key : all_.left()) {
+      if (key.starts_with("group.") || key.starts_with("weight.") || key == "oraclePath") {
+        all_.warn(key, "a majority of the servers decides; groups, weights and oracles do not count");
+      } else if (key.starts_with("quorum.auth.")) {
+        all_.warn(key, "SASL authentication is not supported");
       } else {
         rest += (rest.empty() ? "" : ", ") + key;
       }
     }
-    if (!rest.empty()) config_.notes.push_back(file_ + ": without effect here: " + rest);
+    config_.warnings = all_.warnings();
+    if (!rest.empty()) config_.notes.push_back(all_.file() + ": without effect here: " + rest);
   }
 
-  std::string file_;
-  std::map<std::string, Property> all_;  // what was not asked for yet
-  std::map<std::string, std::string> places_;
+  ZooProperties all_;  // what was not asked for yet
   Config config_;
   Keyspace keyspace_;
 };
@@ -308,13 +264,13 @@ class ZooCfg {
 }  // namespace
 
 bool is_zoo_cfg(const std::string& text) {
-  const auto all = parse_properties(text);
-  const bool toml_like =
-      std::ranges::any_of(all, [](const auto& each) { return each.first.starts_with('['); });
-  return !toml_like && std::ranges::any_of(all, [](const auto& each) {
-    return each.first == "dataDir" || each.first == "clientPort" || each.first == "tickTime" ||
-           each.first.starts_with(server_prefix);
-  });
+  bool theirs = false;
+  for (const auto& [key, property] : parse_properties(text)) {
+    const bool is_table = key.starts_with('[');
+    if (is_table && (key + property.value).contains("keyspace")) return false;
+    theirs = theirs || ZooProperties::is_known(key);
+  }
+  return theirs;
 }
 
 std::expected<Config, std::string> parse_zoo_cfg(const std::string& text, const std::string& file_name) {

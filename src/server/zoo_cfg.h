@@ -9,10 +9,11 @@
 
 namespace quorate::server {
 
-// By its keys: a file of ours has tables.
+// By its keys: a file of ours has a table for its keyspaces.
 [[nodiscard]] bool is_zoo_cfg(const std::string& text);
 
-// Reads also `myid` in dataDir, and dynamicConfigFile. The error is one line that names file, line and key.
+// Reads also `myid` in dataDir, dynamicConfigFile, JVMFLAGS and SERVER_JVMFLAGS. The error is one line that
+// names file, line and key.
 [[nodiscard]] std::expected<Config, std::string> parse_zoo_cfg(const std::string& text,
                                                                const std::string& file_name);
 

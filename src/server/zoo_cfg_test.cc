@@ -1,5 +1,6 @@
 #include "server/zoo_cfg.h"
 
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 
@@ -35,8 +36,25 @@ constexpr const char* kept =
 
 class ZooCfgFile : public ::testing::Test {
  protected:
-  ZooCfgFile() { std::filesystem::create_directories(folder); }
-  ~ZooCfgFile() override { std::filesystem::remove_all(folder); }
+  ZooCfgFile() {
+    std::filesystem::create_directories(folder);
+    java_flags("", "");
+  }
+  ~ZooCfgFile() override {
+    std::filesystem::remove_all(folder);
+    java_flags("", "");
+  }
+
+  static void java_flags(const char* of_servers, const char* of_all) {
+    ::setenv("SERVER_JVMFLAGS", of_servers, 1);
+    ::setenv("JVMFLAGS", of_all, 1);
+  }
+  [[nodiscard]] Config with(const std::string& lines) const {
+    return parse("dataDir=DIR\nclientPort=1\n" + lines).value();
+  }
+  [[nodiscard]] Zookeeper settings(const std::string& lines) const {
+    return with(lines).keyspaces.at(0).zookeeper;
+  }
 
   void be(const std::string& id) const { std::ofstream(folder / "myid") << id; }
   [[nodiscard]] std::expected<Config, std::string> parse(std::string text) const {
@@ -140,6 +158,100 @@ TEST_F(ZooCfgFile, ProtectionIsNeverDroppedInSilence) {
   EXPECT_THAT(error_of(text + "sslQuorum=true"), HasSubstr("ssl.quorum.keyStore.location: is not set"));
 }
 
+constexpr const char* secure_port =
+    "secureClientPort=2\nssl.keyStore.location=k.pem\nssl.trustStore.location=t.pem\n";
+
+TEST_F(ZooCfgFile, WhatProtectsAndIsNotSupportedStopsTheStart) {
+  be("1");
+  const std::string text = std::string("dataDir=DIR\nserver.1=a:1:2\nserver.2=b:1:2\n") + secure_port;
+  for (const std::string line :
+       {"ssl.crl=true", "ssl.ocsp=TRUE", "ssl.clientHostnameVerification=true", "ssl.authProvider=mine",
+        "authProvider.x509=org.example.Mine", "ssl.context.supplier.class=org.example.Mine",
+        "ssl.enabledProtocols=TLSv1.1", "ssl.ciphersuites=TLS_NONE", "admin.forceHttps=true",
+        "audit.enable=true", "quorum.auth.serverRequireSasl=true", "sessionRequireClientSASLAuth=true",
+        "db.autocreate=false", "DigestAuthenticationProvider.digestAlg=CRC32"}) {
+    EXPECT_THAT(error_of(text + line), HasSubstr("zoo.cfg:7: " + line.substr(0, line.find('=')) + ": "));
+  }
+  for (const char* lines :
+       {"ssl.crl=false", "ssl.quorum.crl=true", "admin.forceHttps=true\nadmin.enableServer=false",
+        "authProvider.x509=org.apache.zookeeper.server.auth.X509AuthenticationProvider"})
+    EXPECT_EQ(error_of(text + lines), "taken") << lines;
+  const std::string between_servers =
+      text + "sslQuorum=true\nssl.quorum.keyStore.location=k.pem\nssl.quorum.trustStore.location=t.pem\n";
+  EXPECT_EQ(error_of(between_servers + "quorum.auth.serverRequireSasl=true"), "taken");
+  EXPECT_THAT(error_of(between_servers + "fips-mode=false"),
+              HasSubstr("ssl.quorum.clientHostnameVerification"));
+  EXPECT_EQ(error_of(between_servers + "fips-mode=false\nssl.quorum.clientHostnameVerification=false"),
+            "taken");
+  std::ofstream(folder / "initialize") << "";
+  EXPECT_EQ(error_of(text + "db.autocreate=false"), "taken");
+  EXPECT_THAT(error_of("dataDir=DIR/none\nclientPort=1\ndatadir.autocreate=false"),
+              HasSubstr("does not exist"));
+}
+
+TEST_F(ZooCfgFile, AVersionOfTlsNeedsToBeEnabledAndToHaveACipher) {
+  using tls::Version;
+  const auto versions = [&](const std::string& lines) {
+    const auto tls = with(secure_port + lines).keyspaces.at(0).tls.value();
+    return std::pair(tls.lowest, tls.highest);
+  };
+  EXPECT_EQ(versions(""), std::pair(Version::tls12, Version::tls13));
+  for (const char* lines :
+       {"ssl.enabledProtocols=TLSv1.3", "ssl.protocol=TLSv1.3", "ssl.ciphersuites=TLS_AES_128_GCM_SHA256"})
+    EXPECT_EQ(versions(lines), std::pair(Version::tls13, Version::tls13)) << lines;
+  for (const char* lines : {"ssl.enabledProtocols=TLSv1.1,TLSv1.2", "ssl.protocol=TLSv1.2",
+                            "ssl.ciphersuites=TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384"})
+    EXPECT_EQ(versions(lines), std::pair(Version::tls12, Version::tls12)) << lines;
+  EXPECT_THAT(with(secure_port).warnings, IsEmpty());
+}
+
+TEST_F(ZooCfgFile, ValuesMeanWhatTheyMeanInZooKeeper) {
+  EXPECT_TRUE(settings("skipACL=yes").skip_acl);
+  for (const char* line : {"skipACL=true", "skipACL=YES"}) {
+    EXPECT_FALSE(settings(line).skip_acl);
+    EXPECT_THAT(with(line).warnings, ElementsAre(HasSubstr("access lists are checked")));
+  }
+  EXPECT_TRUE(settings("enforceQuota=True").enforce_quota);
+  EXPECT_FALSE(settings("enforceQuota=yes").enforce_quota);
+  for (const char* line : {"jute.maxbuffer=0x9fffff", "jute.maxbuffer=#9FFFFF", "jute.maxbuffer=047777777",
+                           "jute.maxbuffer=+10485759"})
+    EXPECT_EQ(settings(line).max_request_bytes, 0x9fffffU) << line;
+  EXPECT_EQ(settings("jute.maxbuffer=10M").max_request_bytes, 0xfffffU);
+  EXPECT_EQ(settings("jute.maxbuffer=0x7fffffff").max_request_bytes, largest_request_bytes);
+  EXPECT_EQ(settings("maxClientCnxns=010").max_client_connections, 10U);
+  EXPECT_EQ(settings("maxClientCnxns=-1").max_client_connections, 0U);
+  EXPECT_EQ(settings("maxCnxns=5").max_connections, 5U);
+  EXPECT_EQ(settings("").max_session_timeout, 60s);
+  EXPECT_EQ(settings("maxSessionTimeout=2147483647").max_session_timeout, 2147483647ms);
+  EXPECT_EQ(settings("DigestAuthenticationProvider.digestAlg=sha3-256").digest_algorithm, "SHA3-256");
+  EXPECT_EQ(settings("DigestAuthenticationProvider.enabled=false").digest_algorithm, "");
+  EXPECT_THAT(with("admin.serverPort=0").keyspaces.at(0).listen_metrics,
+              ElementsAre(net::Address{"0.0.0.0", 0}));
+  EXPECT_THAT(with("peerType=PARTICIPANT").warnings, IsEmpty());
+  EXPECT_THAT(with("server.1=a:2:3;127.0.0.1:1").keyspaces.at(0).listen,
+              ElementsAre(net::Address{"127.0.0.1", 1}));
+}
+
+TEST_F(ZooCfgFile, PropertiesAlsoComeFromJavasFlags) {
+  java_flags("-Xmx1g -Dzookeeper.maxCnxns=1\t-Dzookeeper.skipACL=yes -Djute.maxbuffer=4096",
+             " -Dzookeeper.maxCnxns=2 -Dfile.encoding=UTF-8 -Dzookeeper.snapCount=9");
+  EXPECT_TRUE(settings("").skip_acl);
+  EXPECT_EQ(settings("").max_connections, 2U);
+  EXPECT_EQ(settings("maxCnxns=3").max_connections, 3U);
+  EXPECT_EQ(settings("jute.maxbuffer=8192").max_request_bytes, 4096U);
+  EXPECT_THAT(with("").notes, ElementsAre("zoo.cfg: without effect here: snapCount"));
+
+  java_flags("", "-Dzookeeper.reconfigEnabled=true");
+  EXPECT_FALSE(settings("").reconfig);
+  EXPECT_THAT(with("").warnings,
+              ElementsAre(HasSubstr("JVMFLAGS: reconfigEnabled: ZooKeeper reads it from")));
+  java_flags("-Dzookeeper.sessionRequireClientSASLAuth=true", "");
+  EXPECT_THAT(error_of("dataDir=DIR\nclientPort=1"),
+              HasSubstr("SERVER_JVMFLAGS: sessionRequireClientSASLAuth: is not"));
+  java_flags("@options", "");
+  EXPECT_THAT(error_of("dataDir=DIR\nclientPort=1"), HasSubstr("@options is not read"));
+}
+
 TEST(Properties, AreReadAsJavaReadsThem) {
   const auto all =
       parse_properties("\xef\xbb\xbf! note\na\\:b = c\\\n   d\\\\\ne:f\ng\nh = \\u00e9\\t.\ne = last");
@@ -152,7 +264,10 @@ TEST(Properties, AreReadAsJavaReadsThem) {
 
 TEST(ZooCfg, IsToldFromOurOwnFiles) {
   EXPECT_FALSE(is_zoo_cfg("[node]\nid = 1\n[[keyspace]]\nlisten = \"a:1\"\n"));
-  EXPECT_TRUE(is_zoo_cfg("server.1=[::1]:1:2\n"));
+  EXPECT_FALSE(is_zoo_cfg("tickTime = 5\n[[ keyspace ]]\n"));
+  for (const char* text :
+       {"server.1=[::1]:1:2\n", "[zookeeper]\ndataDir=/d\n", "initLimit=5\n", "admin.serverPort=1\n"})
+    EXPECT_TRUE(is_zoo_cfg(text)) << text;
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "api/etcd/metrics.h"
 #include "api/etcd/process_metrics.h"
 #include "server/metrics.h"
 
@@ -31,6 +32,9 @@ api::zookeeper::Settings settings_of(const Served& served) {
   settings.max_from_host = config.max_client_connections;
   settings.words = {config.words.begin(), config.words.end()};
   settings.super_digest = config.super_digest;
+  settings.digest_algorithm = config.digest_algorithm;
+  settings.super_subject = config.super_subject;
+  settings.max_connections = config.max_connections;
   settings.skip_acl = config.skip_acl;
   settings.enforce_quota = config.enforce_quota;
   for (const auto& address : served.config.listen)
@@ -80,7 +84,10 @@ std::expected<void, std::string> ZookeeperKeyspace::listen() {
 }
 
 void ZookeeperKeyspace::start(std::function<void()> ready) {
-  served_.keyspace.on_leader_changed([this] { ensemble_.look_soon(); });
+  served_.keyspace.on_leader_changed([this] {
+    ++leader_changes_;
+    ensemble_.look_soon();
+  });
   ensemble_.start();
   listeners_.await_leader(std::move(ready));
 }
@@ -108,6 +115,20 @@ Standing ZookeeperKeyspace::standing() const {
 }
 
 void ZookeeperKeyspace::write_metrics(std::string& out) const {
+  // The alerts and the dashboard know a member of any keyspace by these.
+  using api::etcd::write_metric;
+  const auto status = served_.keyspace.status();
+  const auto flag = [&out](const char* name, const char* help, bool set) {
+    write_metric(out, name, "gauge", help, set ? 1 : 0);
+  };
+  flag("etcd_server_has_leader", "1 if a leader is known.", !status.leader.none());
+  flag("etcd_server_is_leader", "1 if this member leads.", status.is_leader);
+  flag("quorate_rejoining", "1 while this member recovers the entries of its damaged log from other members.",
+       status.rejoining);
+  write_metric(out, "etcd_server_leader_changes_seen_total", "counter",
+               "Leader changes seen since the start.", static_cast<double>(leader_changes_));
+  write_metric(out, "etcd_server_proposals_pending", "gauge", "Operations without an outcome.",
+               static_cast<double>(status.pending));
   write_node_metrics(out, served_.node, served_.keyspace);
   api::etcd::write_process_metrics(out);
 }

@@ -47,6 +47,7 @@ class ZookeeperKeyspace final : public Service, private api::zookeeper::Backend 
   api::zookeeper::Port port_;
   api::zookeeper::AdminPages pages_;
   Listeners listeners_;
+  std::uint64_t leader_changes_ = 0;
 };
 
 }  // namespace quorate::server
