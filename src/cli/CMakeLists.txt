@@ -12,6 +12,7 @@ quorate_library(verbs SOURCES advice.cc bench.cc command.cc completion.cc connec
                               proxy.cc
                               queue.cc
                               waiting.cc
+                              export_zookeeper.cc
                 DEPENDS quorate_client quorate_mirror quorate_proxy quorate_server quorate_takeover quorate_tls boost_json fmt::fmt CLI11::CLI11 OpenSSL::Crypto)
 quorate_seldom_runs(quorate_verbs)
 # The binary: verbs of clients and servers behind one table.

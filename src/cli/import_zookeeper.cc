@@ -21,6 +21,8 @@ struct Options {
   std::vector<std::string> directories;
   std::vector<std::string> logs;
   RestoreOptions node;  // its configuration alone
+  bool incomplete = false;
+  bool dry_run = false;
 };
 
 std::vector<ZookeeperDirectory> directories_of(const Options& options) {
@@ -32,15 +34,7 @@ std::vector<ZookeeperDirectory> directories_of(const Options& options) {
   return all;
 }
 
-void tell(const Command& command, const server::Config& config, const ZookeeperImport& taken) {
-  for (const auto& remark : taken.remarks) print_error("Warning: " + remark + "\n");
-  if (!taken.majority()) {
-    print_error(fmt::format(
-        "Warning: here are the data of {} of {} servers, which is no majority. What was written while {} "
-        "lagged "
-        "behind the others may be missing. Name the directories of more servers, if there are any.\n",
-        taken.found, taken.voters, taken.from));
-  }
+void tell(const Command& command, const server::Config& config, const ZookeeperImport& taken, bool dry_run) {
   if (command.format() == Format::json) {
     print(
         fmt::format("{{\"data\":{},\"from\":{},\"zxid\":{},\"nodes\":{},\"sessions\":{},\"transactions\":{},"
@@ -50,10 +44,11 @@ void tell(const Command& command, const server::Config& config, const ZookeeperI
     return;
   }
   print(
-      fmt::format("Took {} nodes and {} sessions from {}, up to transaction {:#x}: snapshot {:#x}, and {} "
+      fmt::format("{} {} nodes and {} sessions from {}, up to transaction {:#x}: snapshot {:#x}, and {} "
                   "transactions behind it\n",
-                  taken.nodes, taken.sessions, taken.from, taken.zxid, taken.snapshot, taken.transactions));
-  if (config.members.size() > 1) {
+                  dry_run ? "Would take" : "Took", taken.nodes, taken.sessions, taken.from, taken.zxid,
+                  taken.snapshot, taken.transactions));
+  if (config.members.size() > 1 && !dry_run) {
     print(fmt::format("Do the same for each of the {} members, from the same directories; then start them.\n",
                       config.members.size()));
   }
@@ -61,10 +56,14 @@ void tell(const Command& command, const server::Config& config, const ZookeeperI
 
 int run(const Command& command, const Options& options) {
   const server::Config config = configuration(options.node);
-  const auto taken =
-      server::takeover::import_zookeeper(config, options.node.keyspace, directories_of(options));
+  const auto taken = server::takeover::import_zookeeper(
+      config, directories_of(options),
+      {.keyspace = options.node.keyspace,
+       .incomplete = options.incomplete,
+       .dry_run = options.dry_run,
+       .warn = [](const std::string& words) { fmt::print(stderr, "Warning: {}\n", words); }});
   if (!taken) throw Failure{kIo, taken.error()};
-  tell(command, config, *taken);
+  tell(command, config, *taken, options.dry_run);
   return kOk;
 }
 
@@ -75,13 +74,15 @@ void add_zookeeper_import(Command& command) {
   auto& app = command.sub("zookeeper", "Take over from ZooKeeper.",
                           [&command, options] { return run(command, *options); });
   app.add_option("directory", options->directories, "its servers' data directories (dataDir)")->required();
-  app.add_option("--log-dir", options->logs, "their dataLogDir, if it differs from dataDir")
+  app.add_option("--log-dir", options->logs, "their dataLogDir; the node's own is read from its zoo.cfg")
       ->type_name("DIR");
   app.add_option("--config,-c", options->node.config, "the node's configuration: a zoo.cfg or a TOML file")
       ->type_name("FILE")
       ->required();
   app.add_option("--keyspace", options->node.keyspace, "which of its keyspaces, if there are several")
       ->type_name("NAME");
+  app.add_flag("--incomplete", options->incomplete, "take the tree even if transactions are missing");
+  app.add_flag("--dry-run", options->dry_run, "check the files and warn, but write nothing");
 }
 
 }  // namespace quorate::cli

@@ -6,6 +6,7 @@ quorate_library(takeover
     etcd_members.cc
     etcd_replay.cc
     new_cluster.cc
+    zookeeper_export.cc
     zookeeper_import.cc
   DEPENDS boost_json quorate_core quorate_storage quorate_etcd_exchange quorate_etcd_api quorate_server quorate_zookeeper_files)
 quorate_seldom_runs(quorate_takeover)

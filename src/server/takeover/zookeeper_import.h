@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <expected>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -15,7 +16,14 @@ namespace quorate::server::takeover {
 
 struct ZookeeperDirectory {
   std::string data;  // dataDir
-  std::string log;   // dataLogDir, where that is another
+  std::string log;   // dataLogDir; empty: as the node's zoo.cfg says
+};
+
+struct ZookeeperImportOptions {
+  std::string keyspace;     // may be empty where only one has ZooKeeper's model
+  bool incomplete = false;  // take the tree even if the files show that it lacks something
+  bool dry_run = false;     // write nothing
+  std::function<void(const std::string&)> warn;  // is told everything before anything is written
 };
 
 struct ZookeeperImport {
@@ -25,16 +33,14 @@ struct ZookeeperImport {
   std::uint64_t transactions = 0;  // and these behind it
   std::size_t nodes = 0;
   std::size_t sessions = 0;
-  std::size_t voters = 0;            // of the ensemble, as far as its data tells
-  std::size_t found = 0;             // servers, here
-  std::vector<std::string> remarks;  // of damage that they would not have minded, a line each
-  [[nodiscard]] bool majority() const { return 2 * found > voters; }
+  std::size_t voters = 0;  // of the ensemble, as far as its data tells
+  std::size_t found = 0;   // of them, here
 };
 
 // Of several servers' directories the history is taken of the one whom the others would elect: where they are
-// a majority, all that was ever acknowledged is in it. `keyspace` may be empty where only one has ZooKeeper's
-// model.
+// a majority, all that was ever acknowledged is in it.
 [[nodiscard]] std::expected<ZookeeperImport, std::string> import_zookeeper(
-    const Config& config, const std::string& keyspace, const std::vector<ZookeeperDirectory>& directories);
+    const Config& config, const std::vector<ZookeeperDirectory>& directories,
+    const ZookeeperImportOptions& options);
 
 }  // namespace quorate::server::takeover

@@ -6,7 +6,10 @@
 
 #include <fmt/format.h>
 
+#include "models/znode/paths.h"
 #include "server/takeover/zookeeper/files.h"
+#include "server/takeover/zookeeper/snapshot.h"
+#include "server/takeover/zookeeper/transaction_log.h"
 
 namespace quorate::server::takeover::zookeeper {
 
@@ -14,7 +17,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr unsigned counter_bits = 32;  // of a zxid, behind its epoch
+using Done = std::expected<void, std::string>;
 
 // People name the directory of the configuration, or the one below it with the files.
 fs::path files_of(const std::string& directory) {
@@ -23,147 +26,143 @@ fs::path files_of(const std::string& directory) {
   return fs::is_directory(below, ignored) ? below : fs::path(directory);
 }
 
-// The bytes behind what was read until here are its checksum. Later versions write more behind that, which
-// follows from the tree.
-bool sealed(std::string_view whole, jute::Reader& in) {
-  const std::string_view read = whole.substr(0, whole.size() - in.left().size());
-  return in.int64() == checksum(read) && in.text() == "/";
+Done check_directories(const fs::path& snapshots, const fs::path& logs) {
+  std::error_code error;
+  for (const fs::path& directory : {snapshots, logs}) {
+    if (fs::directory_iterator(directory, error); error)
+      return std::unexpected(directory.string() + ": " + error.message());
+  }
+  if (!fs::equivalent(snapshots, logs, error)) {
+    constexpr const char* advice = ". Check which directory is dataDir, and which is dataLogDir (--log-dir)";
+    if (!numbered_files(logs, "snapshot").empty())
+      return std::unexpected(logs.string() + ": the directory of the log holds snapshots" + advice);
+    if (!numbered_files(snapshots, "log").empty())
+      return std::unexpected(snapshots.string() + ": the directory of the snapshots holds a log" + advice);
+  }
+  const auto files = numbered_files(logs, "log");
+  if (files.empty() && numbered_files(snapshots, "snapshot").empty())
+    return std::unexpected(snapshots.string() + ": there is no data of ZooKeeper");
+  for (const NumberedFile& file : files) {
+    if (being_written(file.path))
+      return std::unexpected(file.path.string() + ": ZooKeeper still writes this file. Stop ZooKeeper first");
+  }
+  return {};
 }
 
-bool read_snapshot(std::string_view whole, PastTree& tree) {
-  jute::Reader in(whole);
-  FileHeader header;
-  jute::read(in, header);
-  if (!in.ok() || header.magic != snapshot_magic) return false;
-  for (auto left = in.count(sizeof(std::int64_t) + sizeof(std::int32_t)); left > 0 && in.ok(); --left) {
-    const std::int64_t session = in.int64();
-    tree.put_session(session, in.int32());
-  }
-  std::map<std::int64_t, StoredAcl> lists{{open_acl, StoredAcl()}};
-  for (auto left = in.count(sizeof(std::int64_t)); left > 0 && in.ok(); --left) {
-    const std::int64_t number = in.int64();
-    std::vector<Acl> list;
-    jute::read(in, list);
-    lists[number] = store_acl(list);
-  }
-  while (in.ok()) {
-    const std::string_view path = in.text();
-    if (path == "/") return sealed(whole, in);
-    StoredNode node;
-    jute::read(in, node);
-    const auto acl = lists.find(node.acl);
-    if (!in.ok() || acl == lists.end()) return false;
-    const bool null = node.data.data() == nullptr;
-    tree.put(path, {null ? std::nullopt : std::optional<std::string>(node.data), acl->second, node.stat});
-  }
-  return false;
-}
-
-// The latest one that is whole: a server that dies while it takes one leaves a part.
-std::expected<Past, std::string> from_snapshot(const fs::path& directory) {
-  auto files = numbered_files(directory, "snapshot");
-  Past past;
+// The latest one that is whole: a server that dies while it takes one leaves a part. Gives the last zxid that
+// the snapshot knows, or nothing if there is no snapshot.
+std::expected<std::optional<std::int64_t>, std::string> take_snapshot(const fs::path& directory,
+                                                                      const Rules& rules, Past& past) {
+  const auto files = numbered_files(directory, "snapshot");
+  bool damaged = false;
   for (auto file = files.rbegin(); file != files.rend(); ++file) {
-    const auto whole = read_file(file->path);
-    PastTree tree;
-    if (whole && read_snapshot(*whole, tree)) {
-      past.tree = std::move(tree);
-      past.snapshot = past.zxid = file->zxid;
-      return past;
+    const auto bytes = read_file(file->path);
+    if (!bytes) return std::unexpected(bytes.error());
+    const auto whole = unpacked(file->path, *bytes);
+    auto snapshot = read_snapshot(whole ? *whole : *bytes, rules.ttl_of_353);
+    if (!snapshot) {
+      damaged = damaged || ends_like_snapshot(whole ? *whole : *bytes);
+      past.remarks.push_back(file->path.string() + ": it is not whole, and was passed over");
+      continue;
     }
-    past.remarks.push_back(whole ? file->path.string() + ": it is not whole, and was passed over"
-                                 : whole.error());
+    for (const auto& [path, node] : snapshot->tree.nodes()) {
+      if (node.data && node.data->size() > 2 * rules.max_buffer)
+        return std::unexpected(
+            fmt::format("{}: the node {} has {} bytes. Set jute.maxbuffer as ZooKeeper had it",
+                        file->path.string(), path, node.data->size()));
+    }
+    past.tree = std::move(snapshot->tree);
+    past.snapshot = past.zxid = file->zxid;
+    return snapshot->last_zxid;
   }
-  if (!files.empty()) return std::unexpected(directory.string() + ": none of its snapshots is whole");
-  return past;
+  if (damaged || (!files.empty() && !rules.trust_empty))
+    return std::unexpected(directory.string() + ": none of its snapshots is whole");
+  return std::nullopt;
 }
 
-class Log {
- public:
-  Log(const NumberedFile& file, bool last, Past& past)
-      : name_(file.path.string()), last_(last), past_(past) {}
-
-  // Files are made larger than what is in them, and filled with zeroes: an empty record ends them. So does
-  // one that was half written when the server died.
-  std::expected<void, std::string> read(std::string_view whole) {
-    if (whole.empty() && last_) return {};
-    jute::Reader in(whole);
-    FileHeader header;
-    jute::read(in, header);
-    if (!in.ok() || header.magic != log_magic)
-      return std::unexpected(name_ + ": this is no log of ZooKeeper");
-    for (;;) {
-      const std::size_t at = whole.size() - in.left().size();
-      const std::int64_t sum = in.int64();
-      const std::string_view record = in.text();
-      if (in.ok() && record.empty()) return {};
-      const bool complete = in.ok() && in.left().starts_with('B');
-      const bool sound = complete && sum == checksum(record);
-      if (!sound && (!complete || nothing_behind(in.left().substr(1)))) {
-        const bool torn = !whole.substr(at).empty();
-        if (torn)
-          past_.remarks.push_back(fmt::format("{}: the record at byte {} was not written whole", name_, at));
-        return {};
-      }
-      if (!sound) return std::unexpected(fmt::format("{}: the record at byte {} is damaged", name_, at));
-      in = jute::Reader(in.left().substr(1));
-      if (!apply(record))
-        return std::unexpected(fmt::format("{}: the record at byte {} is unknown", name_, at));
-    }
+// A server by itself has no such files, and an ensemble makes them anew where they are missing.
+Done read_epoch(const fs::path& directory, Past& past) {
+  const auto number_in = [&](const char* name) -> std::optional<std::int64_t> {
+    std::int64_t number = 0;
+    return std::ifstream(directory / name) >> number ? std::optional(number) : std::nullopt;
+  };
+  const auto has = [&](const char* name) {
+    std::error_code ignored;
+    return fs::exists(directory / name, ignored);
+  };
+  const auto wrong = [&](const char* name, const std::string& why) {
+    return std::unexpected((directory / name).string() + ": " + why +
+                           ". ZooKeeper does not start from this directory; leave it out");
+  };
+  for (const char* name : {"currentEpoch", "acceptedEpoch"}) {
+    if (has(name) && !number_in(name)) return wrong(name, "it holds no number");
   }
-
- private:
-  [[nodiscard]] bool nothing_behind(std::string_view rest) const {
-    return last_ && rest.find_first_not_of('\0') == std::string_view::npos;
+  const std::int64_t of_zxid = epoch_of(past.zxid);
+  past.in_ensemble = has("currentEpoch");
+  past.epoch = number_in("currentEpoch").value_or(of_zxid);
+  if (past.epoch < of_zxid) {  // it died while it went to a new epoch; 3.4 marks that by updatingEpoch
+    if (!has("currentEpoch.tmp") && !has("updatingEpoch"))
+      return wrong("currentEpoch", fmt::format("it is older than the transaction {:#x}", past.zxid));
+    past.epoch = number_in("currentEpoch.tmp").value_or(of_zxid);
   }
+  if (number_in("acceptedEpoch").value_or(past.epoch) < past.epoch)
+    return wrong("acceptedEpoch", "it is older than currentEpoch");
+  return {};
+}
 
-  bool apply(std::string_view record) {
-    jute::Reader in(record);
-    TxnHeader header;
-    jute::read(in, header);
-    if (!in.ok()) return false;
-    if (header.zxid <= past_.zxid) return true;  // the snapshot has it
-    const bool same_epoch = header.zxid >> counter_bits == past_.zxid >> counter_bits;
-    if (same_epoch && header.zxid != past_.zxid + 1) {
-      past_.remarks.push_back(fmt::format("{}: nothing is there between the transactions {:#x} and {:#x}",
-                                          name_, past_.zxid, header.zxid));
-    }
-    past_.zxid = header.zxid;
-    ++past_.transactions;
-    return past_.tree.apply(header, in.left());
+void note_times_of_nodes(Past& past) {
+  for (const auto& [path, node] : past.tree.nodes()) {
+    if (path == config_path) continue;  // each server sets it by its own clock
+    past.times.emplace_back(node.stat.czxid, node.stat.ctime);
+    past.times.emplace_back(node.stat.mzxid, node.stat.mtime);
   }
-
-  std::string name_;
-  bool last_;
-  Past& past_;
-};
+  std::ranges::sort(past.times);
+}
 
 }  // namespace
 
-std::expected<Past, std::string> read_data_directory(const std::string& data, const std::string& log) {
+bool Past::contradicts(const Past& other) const {
+  return std::ranges::any_of(times, [&](const auto& mine) {
+    const auto same =
+        std::ranges::equal_range(other.times, mine.first, {}, &decltype(times)::value_type::first);
+    return !same.empty() && !std::ranges::binary_search(same, mine);
+  });
+}
+
+std::expected<Past, std::string> read_data_directory(const std::string& data, const std::string& log,
+                                                     const Rules& rules) {
   const fs::path snapshots = files_of(data);
   const fs::path logs = files_of(log);
-  auto past = from_snapshot(snapshots);
-  if (!past) return past;
-  auto files = numbered_files(logs, "log");
-  if (files.empty() && past->snapshot == 0 && numbered_files(snapshots, "snapshot").empty())
-    return std::unexpected(data + ": there is no data of ZooKeeper");
-  // The last that begins in front of what is missing, and all behind it.
-  const auto next = std::ranges::upper_bound(files, past->zxid + 1, {}, &NumberedFile::zxid);
-  if (next != files.begin()) files.erase(files.begin(), std::prev(next));
-  for (const NumberedFile& file : files) {
-    const auto whole = read_file(file.path);
-    if (!whole) return std::unexpected(whole.error());
-    const auto read = Log(file, &file == &files.back(), *past).read(*whole);
-    if (!read) return std::unexpected(read.error());
+  if (const auto usable = check_directories(snapshots, logs); !usable) return std::unexpected(usable.error());
+  Past past;
+  const auto known = take_snapshot(snapshots, rules, past);
+  if (!known) return std::unexpected(known.error());
+  if (!*known && !rules.trust_empty) {
+    return std::unexpected(
+        snapshots.string() +
+        ": there is a log, and no snapshot. Name the dataDir, and its dataLogDir with "
+        "--log-dir. If ZooKeeper 3.4 never took a snapshot, set snapshot.trust.empty=true");
   }
-  if (files.empty() && past->snapshot != 0)
-    past->remarks.push_back(logs.string() + ": there is no log of transactions; dataLogDir may be another");
-  if (past->tree.highest_zxid() > past->zxid)
-    past->remarks.push_back(logs.string() +
-                            ": nodes know later transactions than the log, whose end is missing");
-  past->epoch = past->zxid >> counter_bits;
-  past->in_ensemble = static_cast<bool>(std::ifstream(snapshots / "currentEpoch") >> past->epoch);
+  if (const auto replayed = replay_logs(logs, rules, past); !replayed)
+    return std::unexpected(replayed.error());
+
+  const std::int64_t reached = std::max(known->value_or(0), past.tree.highest_zxid());
+  if (numbered_files(logs, "log").empty()) {
+    past.losses.push_back(logs.string() +
+                          ": there is no log of transactions; name dataLogDir with --log-dir");
+  } else if (reached > past.zxid) {
+    past.losses.push_back(
+        fmt::format("{}: the log ends at {:#x}, and the snapshot knows the transaction {:#x}", logs.string(),
+                    past.zxid, reached));
+  }
+  const auto& nodes = past.tree.nodes();
+  const auto closed = std::ranges::find_if(nodes, [](const auto& each) { return !each.second.acl; });
+  if (closed != nodes.end()) {
+    past.losses.push_back(fmt::format("{}: neither snapshot nor log has the access list of {}",
+                                      snapshots.string(), closed->first));
+  }
+  if (const auto read = read_epoch(snapshots, past); !read) return std::unexpected(read.error());
+  note_times_of_nodes(past);
   return past;
 }
 

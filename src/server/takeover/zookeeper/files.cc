@@ -3,10 +3,15 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
+#include <csignal>
 #include <cstring>
 #include <fstream>
 
+#include <fcntl.h>
+#include <linux/magic.h>
 #include <snappy.h>
+#include <sys/vfs.h>
+#include <unistd.h>
 #include <zlib.h>
 
 #include "models/znode/jute.h"
@@ -69,11 +74,25 @@ std::expected<std::string, std::string> read_file(const fs::path& file) {
   std::ifstream in(file, std::ios::binary);
   if (!in || !in.read(bytes.data(), static_cast<std::streamsize>(size)))
     return std::unexpected(file.string() + ": it can not be read: " + std::strerror(errno));
-  const std::string extension = file.extension().string();
-  if (extension != ".gz" && extension != ".snappy") return bytes;
-  auto whole = extension == ".gz" ? inflated(bytes) : unsnapped(bytes);
-  if (!whole) return std::unexpected(file.string() + ": it can not be unpacked");
-  return std::move(*whole);
+  return bytes;
+}
+
+std::optional<std::string> unpacked(const fs::path& file, std::string_view bytes) {
+  if (file.extension() == ".gz") return inflated(bytes);
+  return file.extension() == ".snappy" ? unsnapped(bytes) : std::nullopt;
+}
+
+// ZooKeeper locks nothing. But the kernel refuses a lease for reading while a file has a writer (fcntl(2)).
+bool being_written(const fs::path& file) {
+  const int descriptor = ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
+  if (descriptor < 0) return false;
+  ::fcntl(descriptor, F_SETSIG, SIGURG);  // the usual signal for a broken lease would end this process
+  const bool refused = ::fcntl(descriptor, F_SETLEASE, F_RDLCK) != 0 && errno == EAGAIN;
+  // NFS refuses it also where the server has not delegated the file.
+  struct statfs system{};
+  const bool remote = ::fstatfs(descriptor, &system) == 0 && system.f_type == NFS_SUPER_MAGIC;
+  ::close(descriptor);
+  return refused && !remote;
 }
 
 std::vector<NumberedFile> numbered_files(const fs::path& directory, std::string_view kind) {
@@ -93,8 +112,9 @@ std::vector<NumberedFile> numbered_files(const fs::path& directory, std::string_
   return found;
 }
 
-std::int64_t checksum(std::string_view bytes) {
-  return static_cast<std::int64_t>(adler32_z(1, reinterpret_cast<const Bytef*>(bytes.data()), bytes.size()));
+std::int64_t checksum(std::string_view bytes, std::int64_t before) {
+  return static_cast<std::int64_t>(
+      adler32_z(static_cast<uLong>(before), reinterpret_cast<const Bytef*>(bytes.data()), bytes.size()));
 }
 
 }  // namespace quorate::server::takeover::zookeeper

@@ -11,8 +11,12 @@
 
 namespace quorate::server::takeover::zookeeper {
 
-// An error names the file. Snapshots may be compressed: their names end with .gz or .snappy then.
+// An error names the file.
 [[nodiscard]] std::expected<std::string, std::string> read_file(const std::filesystem::path& file);
+// What a snapshot named .gz or .snappy holds. Nothing for another name, or if it can not be unpacked.
+[[nodiscard]] std::optional<std::string> unpacked(const std::filesystem::path& file, std::string_view bytes);
+// Whether a process of this host has it open for writing. Linux tells that only to its owner and to root.
+[[nodiscard]] bool being_written(const std::filesystem::path& file);
 
 struct NumberedFile {
   std::int64_t zxid = 0;  // behind the dot, in hex: of a snapshot the last in it, of a log the first
@@ -23,7 +27,7 @@ struct NumberedFile {
 [[nodiscard]] std::vector<NumberedFile> numbered_files(const std::filesystem::path& directory,
                                                        std::string_view kind);
 
-// As Java's CheckedInputStream has it over what was read.
-[[nodiscard]] std::int64_t checksum(std::string_view bytes);
+// Adler-32. `before` is that of the bytes in front of these.
+[[nodiscard]] std::int64_t checksum(std::string_view bytes, std::int64_t before = 1);
 
 }  // namespace quorate::server::takeover::zookeeper

@@ -14,11 +14,17 @@ std::optional<std::string> owned(std::string_view data) {
   return data.data() == nullptr ? std::nullopt : std::optional<std::string>(data);
 }
 
+// Not is_path(): old releases allowed more characters, and flaw() must name such a node.
+bool below_root(std::string_view path) { return path.starts_with('/') && path != root_path; }
+
 }  // namespace
 
 PastTree::PastTree() {
   for (const std::string_view path : {root_path, system_path, quota_path, config_path})
-    nodes_[std::string(path)];
+    put(path, {.data = "", .acl = StoredAcl(), .stat = {}});
+  Node& config = *find(config_path);  // who may write it may change the ensemble
+  config.acl = store_acl({{permission::read, {"world", "anyone"}}});
+  config.stat.aversion = -1;
 }
 
 void PastTree::put(std::string_view path, Node node) {
@@ -99,7 +105,7 @@ bool PastTree::create(const TxnHeader& header, std::string_view body) {
 }
 
 void PastTree::add(const TxnHeader& header, const New& made) {
-  if (!is_path(made.path) || made.path == root_path) return;
+  if (!below_root(made.path)) return;
   const auto parent = nodes_.find(parent_of(made.path));
   if (parent == nodes_.end()) return;
   StoredStat& family = parent->second.stat;
@@ -127,15 +133,23 @@ void PastTree::add(const TxnHeader& header, const New& made) {
 }
 
 void PastTree::remove(std::string_view path, std::int64_t zxid) {
-  if (!is_path(path) || path == root_path) return;
+  if (!below_root(path)) return;
   const auto parent = nodes_.find(parent_of(path));
   if (parent == nodes_.end()) return;
   parent->second.stat.pzxid = std::max(parent->second.stat.pzxid, zxid);
   const auto node = nodes_.find(path);
   if (node == nodes_.end()) return;
-  const auto owned_too = ephemerals_.find(node->second.stat.ephemeral_owner);
-  if (owned_too != ephemerals_.end()) owned_too->second.erase(node->first);
-  nodes_.erase(node);
+  // Children are those of a later node with this path. The log makes them again.
+  forget(nodes_.lower_bound(node->first + '/'), nodes_.lower_bound(node->first + char{'/' + 1}));
+  forget(node, std::next(node));
+}
+
+void PastTree::forget(Nodes::iterator first, Nodes::iterator last) {
+  for (auto node = first; node != last; ++node) {
+    const auto owned_too = ephemerals_.find(node->second.stat.ephemeral_owner);
+    if (owned_too != ephemerals_.end()) owned_too->second.erase(node->first);
+  }
+  nodes_.erase(first, last);
 }
 
 void PastTree::end_session(const TxnHeader& header, std::string_view body) {
@@ -160,32 +174,42 @@ bool PastTree::apply_parts(const TxnHeader& header, std::string_view body) {
   });
 }
 
-std::optional<std::string> PastTree::plant(Seed& seed, std::int64_t zxid) const {
+std::optional<std::string> PastTree::flaw() const {
+  for (const auto& [path, node] : nodes_) {
+    if (!is_path(path)) return "the node " + path + " has a name that ZooKeeper 3.5 and later do not allow";
+    if (!nodes_.contains(parent_of(path))) return "the node " + path + " has no parent";
+  }
+  return std::nullopt;
+}
+
+void PastTree::plant(Seed& seed, std::int64_t zxid) const {
+  const std::vector<Acl> closed{{0, {"world", "anyone"}}};
   for (const auto& [path, node] : nodes_) {  // parents come before their children
     const StoredStat& stat = node.stat;
-    const bool taken = seed.add({.path = path,
-                                 .data = node.data ? std::string_view(*node.data) : std::string_view(),
-                                 .acl = load_acl(node.acl),
-                                 .stat = {.czxid = stat.czxid,
-                                          .mzxid = stat.mzxid,
-                                          .ctime = stat.ctime,
-                                          .mtime = stat.mtime,
-                                          .version = stat.version,
-                                          .cversion = stat.cversion,
-                                          .aversion = stat.aversion,
-                                          .ephemeral_owner = stat.ephemeral_owner,
-                                          .pzxid = stat.pzxid}});
-    if (!taken) return "the node " + path + " has no parent, or an invalid name";
+    seed.add({.path = path,
+              .data = node.data ? std::string_view(*node.data) : std::string_view(),
+              .acl = node.acl ? load_acl(*node.acl) : closed,
+              .stat = {.czxid = stat.czxid,
+                       .mzxid = stat.mzxid,
+                       .ctime = stat.ctime,
+                       .mtime = stat.mtime,
+                       .version = stat.version,
+                       .cversion = stat.cversion,
+                       .aversion = stat.aversion,
+                       .ephemeral_owner = stat.ephemeral_owner,
+                       .pzxid = stat.pzxid}});
   }
   for (const auto& [id, timeout] : sessions_) seed.add_session(id, timeout);
   (void)seed.finish(std::max(zxid, highest_zxid()));
-  return std::nullopt;
 }
 
 std::int64_t PastTree::highest_zxid() const {
   std::int64_t highest = 0;
-  for (const auto& [path, node] : nodes_)
-    highest = std::max({highest, node.stat.czxid, node.stat.mzxid, node.stat.pzxid});
+  for (const auto& [path, node] : nodes_) {
+    // A server sets the mzxid of its list of servers without a transaction.
+    const std::int64_t modified = path == config_path ? 0 : node.stat.mzxid;
+    highest = std::max({highest, node.stat.czxid, modified, node.stat.pzxid});
+  }
   return highest;
 }
 

@@ -20,9 +20,11 @@ class PastTree {
  public:
   struct Node {
     std::optional<std::string> data;  // none: null
-    StoredAcl acl;
+    std::optional<StoredAcl> acl;     // none: the snapshot did not have it
     StoredStat stat;
   };
+
+  using Nodes = std::map<std::string, Node, std::less<>>;
 
   PastTree();  // what every tree has
 
@@ -31,13 +33,16 @@ class PastTree {
   // False if that is no transaction that any ZooKeeper writes.
   [[nodiscard]] bool apply(const TxnHeader& header, std::string_view body);
 
-  [[nodiscard]] const std::map<std::string, Node, std::less<>>& nodes() const { return nodes_; }
+  [[nodiscard]] const Nodes& nodes() const { return nodes_; }
   [[nodiscard]] const std::map<std::int64_t, std::int32_t>& sessions() const { return sessions_; }
 
   [[nodiscard]] std::int64_t highest_zxid() const;  // that a node knows
 
-  // What lives of it after a restart; with its last zxid. An error names what can not be taken over.
-  [[nodiscard]] std::optional<std::string> plant(Seed& seed, std::int64_t zxid) const;
+  [[nodiscard]] std::optional<std::string> flaw() const;  // names a node that can not be taken over
+
+  // What lives of it after a restart; with its last zxid. A node whose access list is unknown is
+  // closed to all but the super user. It must have no flaw.
+  void plant(Seed& seed, std::int64_t zxid) const;
 
  private:
   struct New {
@@ -51,10 +56,11 @@ class PastTree {
   bool create(const TxnHeader& header, std::string_view body);
   void add(const TxnHeader& header, const New& made);
   void remove(std::string_view path, std::int64_t zxid);
+  void forget(Nodes::iterator first, Nodes::iterator last);
   void end_session(const TxnHeader& header, std::string_view body);
   bool apply_parts(const TxnHeader& header, std::string_view body);
 
-  std::map<std::string, Node, std::less<>> nodes_;
+  Nodes nodes_;
   std::map<std::int64_t, std::int32_t> sessions_;                          // with their time-outs
   std::map<std::int64_t, std::set<std::string, std::less<>>> ephemerals_;  // of each session
 };

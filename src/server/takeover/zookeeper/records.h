@@ -15,6 +15,10 @@ namespace quorate::server::takeover::zookeeper {
 
 using namespace models::znode;  // its protocol, whose records these are made of
 
+// A zxid is an epoch, and behind it a counter that begins anew in each epoch.
+[[nodiscard]] constexpr std::int64_t epoch_of(std::int64_t zxid) { return zxid >> 32U; }
+[[nodiscard]] constexpr std::int64_t start_of_epoch(std::int64_t epoch) { return epoch << 32U; }
+
 struct FileHeader {
   std::int32_t magic = 0;
   std::int32_t version = 0;
