@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Debian's ZooKeeper is filled at random and killed; `quorate import zookeeper` takes its data over, and every node is as it
-was, to the last number. Who had a session goes on with it."""
+was, to the last number. Who had a session goes on with it. `quorate export zookeeper` leads back."""
 import os
 import random
 import shutil
@@ -101,14 +101,14 @@ def the_data_of_a_server_that_was_killed_is_taken_over():
         stop(server)
 
 
-def take_over(servers: Ensemble, n: int, *sources: int) -> str:
+def take_over(servers: Ensemble, n: int, *sources: int, status: int = 0) -> str:
     done = subprocess.run([QUORATE, 'import', 'zookeeper', *map(servers.data, sources), '--config', servers.data(n) + '.cfg'],
                           capture_output=True, text=True, timeout=60, check=False)
-    assert done.returncode == 0, done.stderr
+    assert done.returncode == status, done.stderr
     return done.stderr + done.stdout
 
 
-def an_ensemble_with_a_lagging_server_is_taken_over_with_its_sessions() -> None:
+def an_ensemble_with_a_lagging_server_is_taken_over_and_given_back() -> None:
     theirs = (THEIRS[0], '-XX:TieredStopAtLevel=1', *THEIRS[1:])  # starts sooner
     settings = 'maxSessionTimeout=600000\nsnapCount=100\npreAllocSize=64\nreconfigEnabled=true'
     with Ensemble(os.path.join(TEMPORARY, 'three'), settings, theirs) as servers:
@@ -142,7 +142,49 @@ def an_ensemble_with_a_lagging_server_is_taken_over_with_its_sessions() -> None:
             assert 'does not exist' in znode(servers.hosts(), 'stat', f'/of-{n}')[1]
 
         servers.add(4)
-        assert '1 of 3 servers, which is no majority' in take_over(servers, 4, lagging, lagging)
+        assert 'are of the same server' in take_over(servers, 4, lagging, lagging, status=6)
+        assert '\nWarning: here are the data of 1 of 3 servers' in '\n' + take_over(servers, 4, lagging)
+        del servers.ports[4]
+        go_back(servers, theirs)
+
+
+def go_back(servers: Ensemble, theirs: tuple[str, ...]) -> None:
+    """The servers run Quorate. One lags; then all stop, and ZooKeeper goes on with the tree and a session."""
+    back = os.path.join(servers.folder, 'back')
+
+    def export(*sources: int) -> str:
+        done = subprocess.run([QUORATE, 'export', 'zookeeper', *map(servers.data, sources), '--to', back], text=True,
+                              timeout=60, check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        assert (done.returncode == 0) == os.path.exists(back + '/version-2'), done.stdout
+        return done.stdout
+
+    assert 'Stop all servers first' in export(1, 2)
+    servers.kill(1)
+    servers.leader()
+    servers.ready()
+    session = Session(servers.ports[2]).opened()
+    session.ask(create('/stays', ephemeral=True), *(create(f'/last-{i}') for i in range(50)))
+    before = picture(servers.ports[2])
+    servers.kill(2, 3)
+    assert 'of different ensembles' in export(1, 4)
+    assert '1 of 3 servers, which is no majority' in export(1)
+    shutil.rmtree(back)
+    said = export(1, 3)
+    assert 'Warning' not in said and f'from {servers.data(3)} ' in said and servers.lines[3] in said, said
+
+    for n in servers.ports:
+        shutil.rmtree(servers.data(n) + '/version-2')
+        shutil.copytree(back + '/version-2', servers.data(n) + '/version-2')
+    servers.program = theirs
+    servers.start(*servers.ports)
+    servers.ready()
+    for port in servers.ports.values():
+        after = picture(port)
+        assert {path for path in before | after if before.get(path) != after.get(path)} <= {'/zookeeper/config'}
+    resumed = Session(servers.ports[1], session).opened()
+    assert resumed.id == session.id, 'the session was not resumed'
+    resumed.ask(create('/back'), request(CLOSE))
+    assert '/stays' not in picture(servers.ports[1])
 
 
 def main():
@@ -152,7 +194,7 @@ def main():
         return 0
     try:
         return run([the_data_of_a_server_that_was_killed_is_taken_over,
-                    an_ensemble_with_a_lagging_server_is_taken_over_with_its_sessions])
+                    an_ensemble_with_a_lagging_server_is_taken_over_and_given_back])
     finally:
         shutil.rmtree(TEMPORARY, ignore_errors=True)
 
