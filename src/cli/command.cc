@@ -227,6 +227,10 @@ void print_error(std::string_view text) {
                static_cast<int>(text.size()), text.data());
 }
 
+void print_warning(std::string_view text) {
+  std::fprintf(stderr, "Warning: %.*s\n", static_cast<int>(text.size()), text.data());
+}
+
 std::chrono::nanoseconds parse_duration(const std::string& text) {
   double value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);

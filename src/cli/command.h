@@ -131,6 +131,7 @@ T expect(std::expected<T, client::Status> answer) {
 void print(std::string_view text);
 void flush();
 void print_error(std::string_view text);
+void print_warning(std::string_view text);
 
 // Duration such as 500ms, 3s, 2m; plain numbers are seconds. Throws Failure.
 [[nodiscard]] std::chrono::nanoseconds parse_duration(const std::string& text);

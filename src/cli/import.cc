@@ -93,7 +93,7 @@ int import_from_etcd(const Command& command, const CLI::App& app, ImportOptions&
   }
   if (options.to.empty()) return begin_node(command, app, options);
   const auto taken = save(options, options.to);
-  for (const auto& warning : taken.warnings) print_error("Warning: " + warning + "\n");
+  for (const auto& warning : taken.warnings) print_warning(warning);
   if (command.format() == Format::json) {
     print(fmt::format("{{\"path\":{},\"revision\":{},\"from\":{},\"members\":{},\"found\":{}}}\n",
                       json_string(options.to), taken.revision, json_string(taken.from), taken.members,

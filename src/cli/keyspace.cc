@@ -80,8 +80,7 @@ std::string lost_tolerance(client::Client& cluster, const std::string& name, con
 
 int set_keyspace(Command& command, const std::string& name, const std::string& protocol) {
   const auto cluster = command.connect();
-  if (const auto warning = lost_tolerance(*cluster, name, protocol); !warning.empty())
-    print_error("Warning: " + warning + "\n");
+  if (const auto warning = lost_tolerance(*cluster, name, protocol); !warning.empty()) print_warning(warning);
   quoratepb::SetProtocolRequest request;
   request.set_keyspace(name);
   request.set_protocol(protocol);

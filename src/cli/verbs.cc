@@ -3,6 +3,7 @@
 #include <array>
 
 #include "cli/downgrade.h"
+#include "cli/export_zookeeper.h"
 #include "cli/import.h"
 #include "cli/mirror.h"
 
@@ -29,6 +30,7 @@ std::span<const ClientVerb> client_verbs() {
       ClientVerb{"move-leader", "hand leadership to another member", &move_leader},
       ClientVerb{"snapshot", "save the whole store to a file, restore, status", &snapshot},
       ClientVerb{"import", "take over the data of etcd, or of ZooKeeper", &import_data},
+      ClientVerb{"export", "give the data back to ZooKeeper", &export_data},
       ClientVerb{"mirror", "follow a running etcd and take over from it, or go back", &mirror},
       ClientVerb{"downgrade", "go back to an earlier release: validate, enable, cancel", &downgrade},
       ClientVerb{"compaction", "discard the history before a revision", &compaction},

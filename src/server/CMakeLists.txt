@@ -3,6 +3,7 @@ quorate_library(server_config SOURCES auth_token.cc config.cc config_file.cc des
                                       any_port.cc
                                       ownership.cc
                                       tolerance.cc
+                zoo_properties.cc zoo_security.cc
                 DEPENDS quorate_core quorate_net quorate_tls tomlplusplus::tomlplusplus yaml-cpp)
 quorate_library(server SOURCES etcd_keyspace.cc identify.cc listeners.cc logging.cc metrics.cc models.cc restore.cc server.cc zoo_backups.cc zoo_ensemble.cc zoo_joining.cc zookeeper_keyspace.cc
                 DEPENDS quorate_server_config quorate_registry quorate_runtime quorate_tls quorate_etcd_model quorate_etcd_exchange quorate_etcd_api quorate_znode_model quorate_zookeeper_api

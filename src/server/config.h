@@ -33,6 +33,15 @@ struct Zookeeper {                 // of a keyspace with that model; zoo.cfg's n
   std::string servers;            // (server.N) the lines of /zookeeper/config; empty: the members
   bool metrics_may_fail = false;  // a port for metrics that is taken is no reason not to start
   bool reconfig = false;          // (reconfigEnabled) clients may change the members
+
+  std::string digest_algorithm = "SHA1";  // (….digestAlg) by OpenSSL's name; empty: no login by password
+  std::string super_subject;              // (X509AuthenticationProvider.superUser) may do everything
+  std::uint64_t max_connections = 0;      // (maxCnxns) from all hosts; 0: any number
+  // How an import reads ZooKeeper's files.
+  std::string data_log_directory;      // (dataLogDir)
+  std::uint64_t max_stored_bytes = 0;  // (jute.maxbuffer) also where that is above what a request may have
+  bool trust_empty_snapshot = false;   // (snapshot.trust.empty)
+  bool ttl_of_353 = false;             // (emulate353TTLNodes)
 };
 
 // Of JSON Web Tokens, by which users are known: files, and how they sign (api/etcd/jwt.h).

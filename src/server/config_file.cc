@@ -11,6 +11,7 @@
 #include "server/config.h"
 #include "server/section.h"
 #include "server/zoo_cfg.h"
+#include "server/zoo_security.h"
 
 namespace quorate::server {
 namespace {
@@ -161,6 +162,11 @@ Zookeeper read_zookeeper(Section& section) {
   settings.max_client_connections = section.number("max_client_connections", 0, 0, 1'000'000);
   if (section.find("words")) settings.words = section.texts("words");
   settings.super_digest = section.text("super_digest", "");
+  const auto algorithm = digest_algorithm_named(section.text("digest_algorithm", settings.digest_algorithm));
+  if (!algorithm)
+    section.fail(*section.find("digest_algorithm"), "digest_algorithm",
+                 "must be a hash, such as \"SHA-256\"");
+  settings.digest_algorithm = *algorithm;
   settings.skip_acl = section.flag("skip_acl", false);
   settings.enforce_quota = section.flag("enforce_quota", false);
   settings.reconfig = section.flag("reconfig", false);

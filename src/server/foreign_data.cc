@@ -81,6 +81,15 @@ bool closed_to_us(const fs::path& directory) {
   return error == std::errc::permission_denied && fs::exists(directory, error);
 }
 
+std::vector<fs::path> zookeeper_directories(const Config& config) {
+  std::vector<fs::path> all{fs::path(config.data) / "version-2"};
+  for (const Keyspace& keyspace : config.keyspaces) {
+    if (const fs::path log = keyspace.zookeeper.data_log_directory; !log.empty())
+      all.push_back(log / "version-2");
+  }
+  return all;
+}
+
 using Marks = std::set<std::string>;
 
 // A line for each foreign file. Times are whole seconds, which archives keep.
@@ -105,7 +114,7 @@ Marks marks_of(const Config& config) {
   mark(data / "member" / "snap" / "db");
   mark_all(data / "member" / "wal", ".wal");
   mark_all(config.log_directory, ".wal");
-  mark_all(data / "version-2", "");
+  for (const fs::path& files : zookeeper_directories(config)) mark_all(files, "");
   return marks;
 }
 
@@ -185,11 +194,12 @@ std::string foreign_data(const Config& config) {
     return "the directory " + (member ? (data / "member").string() : config.log_directory) +
            " holds data of etcd. " + way_from_etcd(config, log_apart);
   }
-  if (has_file_like(data / "version-2", "snapshot.", "") || has_file_like(data / "version-2", "log.", "")) {
-    return "the directory " + (data / "version-2").string() +
+  for (const fs::path& files : zookeeper_directories(config)) {
+    if (!has_file_like(files, "snapshot.", "") && !has_file_like(files, "log.", "")) continue;
+    return "the directory " + files.string() +
            " holds data of ZooKeeper. This command imports it without changing it: quorate import "
            "zookeeper " +
-           config.data + " --config " + config.source +
+           for_shell(config.data) + " --config " + for_shell(config.source) +
            (config.members.size() < 2 ? "" : " (of several servers, name the directories of all)");
   }
   return {};
