@@ -12,6 +12,26 @@ namespace rl = replicated_log;
 namespace {
 
 constexpr std::size_t most_successions = 64;  // that wait
+// A follower forwards no more while so much has no outcome. A link drops what its queue has no room for.
+constexpr std::size_t most_forwarded_bytes = 16U << 20U;
+
+// Takes those out of `unsent` that must wait for that.
+std::vector<std::uint64_t> hold_back(std::vector<std::uint64_t>& unsent, PendingCommands& pending) {
+  if (pending.bytes() <= most_forwarded_bytes) return {};
+  const auto bytes_of = [&](std::uint64_t number) {
+    const auto* slot = pending.find(number);
+    return slot != nullptr ? slot->body.size() : 0;
+  };
+  std::size_t under_way = pending.bytes();
+  for (const std::uint64_t number : unsent) under_way -= bytes_of(number);
+  auto first = unsent.begin();
+  // The oldest always goes: later ones may wait for it at the leader.
+  for (; first != unsent.end() && (under_way < most_forwarded_bytes || *first == pending.first()); ++first)
+    under_way += bytes_of(*first);
+  std::vector<std::uint64_t> held(first, unsent.end());
+  unsent.erase(first, unsent.end());
+  return held;
+}
 
 // Cuts `commands` into runs of about max_bytes and gives each to `use(span)`; stops when it says so.
 template <class Use>
@@ -87,11 +107,13 @@ void Commands::pump(Env& env) {
     refuse(std::exchange(forwarded_, {}), false);
     forwarded_bytes_ = 0;
   }
-  std::vector<Command> commands = take_unsent(env.now);
   if (!common_.leads()) {
-    forward_batches(commands);
+    auto held = hold_back(unsent_, pending_);
+    forward_batches(take_unsent(env.now));
+    unsent_ = std::move(held);
     return pump_successions(env);
   }
+  std::vector<Command> commands = take_unsent(env.now);
   const auto own = static_cast<std::ptrdiff_t>(commands.size());
   std::ranges::move(forwarded_, std::back_inserter(commands));
   forwarded_.clear();
@@ -166,6 +188,9 @@ void Commands::keep_or_refuse(std::span<const Command> commands) {
 
 std::optional<rl::Refused> Commands::propose_batch(Env& env, const CommandBatch& batch) {
   const std::uint64_t id = common_.new_id();
+  std::size_t bytes = 0;
+  for (const Command& command : batch.commands) bytes += command.body.size();
+  common_.host.handling(bytes);
   std::vector<Bytes> payloads;
   payloads.push_back(codec::encode(batch));
   if (common_.lineage.byzantine())
@@ -271,7 +296,10 @@ void Commands::expire(const Env& env) {
     auto* slot = pending_.find(number);
     if (!slot) continue;
     if (slot->deadline > env.now) break;  // deadlines grow with the numbers
-    const Failure failure = slot->sent ? Failure::timed_out : Failure::no_leader;
+    const bool held_back = !common_.leader.none() && !common_.leads() && !common_.lineage.byzantine();
+    const Failure failure = slot->sent  ? Failure::timed_out
+                            : held_back ? Failure::overloaded
+                                        : Failure::no_leader;
     (*pending_.settle(number))(std::unexpected(failure));
   }
   // What a trusted leader proposed stays in its log, in order, until leadership changes.
@@ -282,7 +310,7 @@ void Commands::expire(const Env& env) {
   for (std::uint64_t number = pending_.first(); number < pending_.end(); ++number) {
     auto* slot = pending_.find(number);
     if (!slot || !slot->sent || slot->queued) continue;
-    const auto intervals = static_cast<unsigned>(5 + (slot->body.size() >> 20U));  // a large one takes longer
+    const auto intervals = static_cast<unsigned>(5 + (slot->body.size() >> 21U));  // a large one takes longer
     const Duration wait =
         common_.config.retry_interval * (intervals << std::min(slot->repeats, most_doublings));
     if (env.now - slot->sent_at < wait) continue;

@@ -43,6 +43,8 @@ class Host {
   // the members have agreed on, which is told again and again.
   [[nodiscard]] virtual std::string key_of(NodeId /*member*/) const { return {}; }
   virtual void key_agreed(NodeId /*member*/, const std::string& /*key*/) {}
+  // So many bytes are about to be copied or applied at a stretch.
+  virtual void handling(std::size_t /*bytes*/) {}
 };
 
 // What Byzantine protocols need. The host must also prove the sender of each frame.

@@ -212,6 +212,7 @@ void Replica::apply(Env& env) {
   State& state = common_.state;
   const Config& config = common_.config;
   common_.host.applying();
+  common_.host.handling(state.waiting_bytes());
   applied_at_ = env.now;
   const Index before = state.applied().index;
   models::Pace pace(std::max(config.apply_units, state.waiting_bytes() / bytes_waiting_per_unit));

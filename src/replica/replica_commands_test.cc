@@ -44,6 +44,27 @@ TEST(Replica, ALostForwardIsSentAgainAndADuplicateExecutedOnce) {
   EXPECT_EQ(node.model->text(), "x");
 }
 
+// A link would drop the others.
+TEST(Replica, AFollowerForwardsLargeCommandsOneAfterTheOther) {
+  Node node(2);
+  node.follow(1);
+  const Bytes large = Bytes::adopt(std::string(17U << 20U, 'x'));
+  std::vector<Failure> failures;
+  for (int i = 0; i < 3; ++i) {
+    node.replica->propose(node.env, large, [&](const Outcome<Bytes>& outcome) {
+      if (!outcome) failures.push_back(outcome.error());
+    });
+  }
+  node.pump();
+  const auto first = node.host.take<Forward>();
+  ASSERT_THAT(first, SizeIs(1));
+  node.commit(codec::encode(CommandBatch{first[0].second.commands}));
+  node.pump();
+  EXPECT_THAT(node.host.take<Forward>(), SizeIs(1));
+  node.pass(6s);
+  EXPECT_THAT(failures, ElementsAre(Failure::timed_out, Failure::overloaded));
+}
+
 // The first of them is lost on its way; the others go on without it.
 TEST(Replica, CommandsOfOneStreamKeepTheirOrder) {
   Node node(2);

@@ -16,7 +16,7 @@ namespace quorate::runtime {
 
 class Busy {
  public:
-  // Each byte counts as often as it is taken, sent or logged: four times at a leader of three.
+  // Each byte counts as often as it is taken, packed, sent, logged or applied.
   static constexpr std::size_t many_bytes = 8U << 20U;
   static constexpr Duration a_mib = 50ms;
   static constexpr Duration long_turn = 20ms;

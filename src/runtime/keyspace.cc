@@ -168,8 +168,9 @@ void Keyspace::send(NodeId to, Bytes frame) { node_.send(to, id_, std::move(fram
 void Keyspace::persist(Ticket ticket, std::vector<Write> writes) {
   node_.persist(id_, ticket, std::move(writes));
 }
-void Keyspace::applying() {
-  node_.write_log();
+void Keyspace::applying() { node_.write_log(); }
+void Keyspace::handling(std::size_t bytes) {
+  node_.weigh(bytes);
   node_.tell_if_busy();
 }
 void Keyspace::set_timer(TimerId id, Instant at) { node_.timers().set({id_, id}, at); }

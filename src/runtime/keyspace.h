@@ -118,6 +118,7 @@ class Keyspace final : public Participant, private replica::Host {
   void generation_changed(const replica::Generation& generation) override;
   [[nodiscard]] std::string key_of(NodeId member) const override;
   void key_agreed(NodeId member, const std::string& key) override;
+  void handling(std::size_t bytes) override;
 
   Node& node_;
   KeyspaceConfig config_;

@@ -57,7 +57,7 @@ bool holds_tables(const std::string& path) {
 // The part of the cache that holds blocks, indexes and filters. Single rows get the rest. A small cache is
 // all blocks: without its indexes in memory, every read of a large state would be slow.
 std::uint64_t block_bytes(const RocksConfig& config) {
-  return std::clamp<std::uint64_t>(32U << 20U, config.cache_bytes / 8, config.cache_bytes);
+  return std::clamp<std::uint64_t>(32U << 20U, config.cache_bytes / 4, config.cache_bytes);
 }
 
 std::string family_name(std::size_t table) {

@@ -7,17 +7,20 @@ import subprocess
 import sys
 import tempfile
 
-from cluster import QUORATE, Gateway, Server, run, serving, stop, wait_for
+from cluster import QUORATE, Gateway, Server, run, serving, stop
 
 FOLDER = tempfile.mkdtemp(prefix='large-requests-')
 VALUE = os.urandom(15_000_000).hex().encode()
 
 
 def ask(node: Server, *words: str, given: bytes | None = None) -> bytes:
-    command = [QUORATE, '--endpoints', f'127.0.0.1:{node.client}', '--command-timeout', '60s', *words]
-    done = subprocess.run(command, input=given, capture_output=True, timeout=120, check=False)
-    # A slow disk may take longer than a request waits. That is no election.
-    assert done.returncode == 0 or b'timed out' in done.stderr, done.stderr
+    command = [QUORATE, '--endpoints', f'127.0.0.1:{node.client}', '--dial-timeout', '60s', '--command-timeout', '60s',
+               *words]
+    for _ in range(10):  # a slow disk may take longer than a request waits, which is no election
+        done = subprocess.run(command, input=given, capture_output=True, timeout=120, check=False)
+        if b'timed out' not in done.stderr and b'too many requests' not in done.stderr:
+            break
+    assert done.returncode == 0, done.stderr
     return done.stdout
 
 
@@ -38,9 +41,8 @@ def puts_and_reads_keep_the_leader() -> None:
         with concurrent.futures.ThreadPoolExecutor(5) as pool:
             for node in nodes:  # the leader and both followers
                 list(pool.map(lambda n, at=node: ask(at, 'put', f'large{n}', given=VALUE), range(5)))
-                wait_for('a put behind them', node.serves, 120)
                 values = pool.map(lambda _, at=node: ask(at, 'get', 'large0', '--print-value-only'), range(5))
-                assert VALUE + b'\n' in list(values)
+                assert all(value == VALUE + b'\n' for value in values)
         since = ''.join(node.log()[start:] for node, start in zip(nodes, seen))
         assert leaders(nodes) == before and 'no leader' not in since, since
     finally:

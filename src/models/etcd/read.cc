@@ -172,6 +172,8 @@ void RangeRead::take_in_order(std::string_view key, std::string_view tail) {
   if (filtered(request_) && !passes(request_, decode_tail(tail))) return;
   ++matched_;
   if (!wants_more()) return;
+  if (!request_.keys_only() && tail.size() > effort_.bytes_left())
+    return effort_.give(tail.size());  // no copy
   const std::size_t before = body_.size();
   append_result(request_, key, tail, body_);
   effort_.give(body_.size() - before);
