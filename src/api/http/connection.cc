@@ -153,12 +153,21 @@ void Connection::check_time_outs() {
     if (unsent != last_unsent_) last_progress_ = now;
     last_unsent_ = unsent;
     hold(unsent);
-    if (now - last_progress_ > hub_.patience()) return close();
+    if (now - last_progress_ > hub_.patience()) {
+      stalled();
+      return close();
+    }
   } else {
     last_progress_ = now;
   }
-  if (awaiting_head_ && now - head_since_ > limits.head_timeout) return close();
-  if (idle() && !transport_->blocked() && now - last_activity_ > limits.idle_timeout) return begin_shutdown();
+  if (awaiting_head_ && now - head_since_ > limits.head_timeout) {
+    struck(limit::slow_head);
+    return close();
+  }
+  if (idle() && !transport_->blocked() && now - last_activity_ > limits.idle_timeout) {
+    if (!shutting_down_) struck(limit::idle);
+    return begin_shutdown();
+  }
   if (!session_) return;
   session_->tick(now);
   if (session_->over() && !transport_->blocked()) close();
@@ -179,6 +188,12 @@ void Connection::close() {
   hold(0);
   transport_->close();
   session_.reset();
+}
+
+void Connection::struck(const Limit& limit) {
+  if (!hub_.strikes.due(limit, hub_.now)) return;
+  spdlog::log(&limit == &limit::idle ? spdlog::level::info : spdlog::level::warn, "{}",
+              hub_.strikes.line(limit, transport_->remote(), hub_.limits.configurable));
 }
 
 void Connection::change_session() {

@@ -36,7 +36,9 @@ struct Hub {
   std::string write_buffer;
   std::unique_ptr<StreamPool> streams;
   Speaker speaker;           // where another protocol than HTTP is spoken
-  std::size_t arriving = 0;  // bytes of HTTP/1.1 requests not yet whole, or not yet begun
+  std::size_t arriving = 0;  // bytes of requests that the handler has not seen yet
+  std::size_t calls = 0;     // open streams of HTTP/2
+  Strikes strikes;
 
   // Output of one turn of the reactor is collected: connections with something to say are flushed once, after
   // the handlers that are ready now.
@@ -100,6 +102,8 @@ class Connection final : public Transport::Observer {
   void tick_by(Clock::time_point at) { next_tick_ = std::min(next_tick_, at); }
   void begin_shutdown();
   void close();
+  void struck(const Limit& limit);  // tells the log that the client has met a limit
+  void stalled() { struck(hub_.handler->backlog->pressed() ? limit::pressed : limit::stall); }
   [[nodiscard]] bool closed() const { return closed_; }
   [[nodiscard]] bool idle() const { return !session_ || session_->idle(); }
   [[nodiscard]] Hub& hub() { return hub_; }

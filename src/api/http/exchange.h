@@ -7,7 +7,7 @@
 //   Receiver::closed            the last call of every exchange: from here on the Exchange is gone
 //
 // Back-pressure: write() always takes the piece; a sender of streams stops once !has_room() and goes on at
-// Receiver::writable().
+// Receiver::writable(). A receiver that can not keep up with the request calls pause_reading().
 #pragma once
 
 #include <array>
@@ -21,6 +21,7 @@
 
 #include <boost/smart_ptr/intrusive_ptr.hpp>
 
+#include "api/http/strikes.h"
 #include "core/bytes.h"
 
 namespace quorate::http {
@@ -51,6 +52,8 @@ class Piece {
   [[nodiscard]] std::string_view front() const { return {front_.data(), front_size_}; }
   [[nodiscard]] const Bytes& body() const { return body_; }
   [[nodiscard]] std::size_t size() const { return front_size_ + body_.size(); }
+
+  bool unfinished = false;  // the next piece continues this one: a WebSocket sends them as one message
 
  private:
   std::array<char, front_capacity> front_;
@@ -86,7 +89,8 @@ enum class Version : std::uint8_t { http1, http2, websocket };
 // Output that waits for clients to take it, over all connections of a handler. Each connection's is bounded
 // by itself; many that ask for much and read nothing are bounded here.
 struct Backlog : std::enable_shared_from_this<Backlog> {
-  static constexpr std::size_t small = 32U << 10U;  // an answer that always finds room
+  static constexpr std::size_t tiny = 1U << 10U;    // an answer that always finds room
+  static constexpr std::size_t small = 32U << 10U;  // one that finds room up to twice the limit
   static constexpr std::size_t lean = 16U << 10U;   // what a streaming sender may queue while there is none
 
   std::size_t bytes = 0;
@@ -94,7 +98,11 @@ struct Backlog : std::enable_shared_from_this<Backlog> {
 
   [[nodiscard]] bool full() const { return bytes >= limit; }
   [[nodiscard]] bool pressed() const { return bytes >= limit / 2; }  // who takes nothing is cut off sooner
-  [[nodiscard]] bool takes(std::size_t more) const { return more <= small || bytes + more <= limit; }
+  // Whether an answer may be queued whole. If not, it is better sent in portions.
+  [[nodiscard]] bool takes(std::size_t more) const {
+    return more <= tiny || bytes + more <= (more <= small ? 2 * limit : limit);
+  }
+  [[nodiscard]] std::size_t room() const { return full() ? 0 : limit - bytes; }
 };
 
 class Exchange {
@@ -124,6 +132,13 @@ class Exchange {
   virtual void write(Piece piece) = 0;
   virtual void finish(std::span<const Field> trailers = {}) = 0;  // HTTP/1.1 drops the trailers
   virtual void abort() = 0;                                       // ends the exchange without a proper end
+
+  // Makes the client wait with the rest of its request. What is on its way still arrives: a window of it.
+  virtual void pause_reading() {}
+  virtual void resume_reading() {}
+  // The response has an end, which the client waits for: if it takes nothing, it is cut off in time.
+  void expect_reader() { reader_expected_ = true; }
+  virtual void struck(const Limit&) {}  // tells the log that the client has met a limit
 
   [[nodiscard]] bool secure() const { return secure_; }  // it came over TLS
   // Goes into the head of the response, whoever writes it; must live as long as the exchange.
@@ -167,6 +182,7 @@ class Exchange {
   bool finished_ = false;
   bool was_full_ = false;  // has_room() has been false
   bool secure_ = false;
+  bool reader_expected_ = false;
 };
 
 class Handler {

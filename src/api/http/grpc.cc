@@ -10,7 +10,6 @@ namespace {
 
 constexpr std::size_t prefix = 5;
 static_assert(prefix == Message::room);
-constexpr auto whole_message_timeout = std::chrono::seconds(60);  // for the request of a unary call to arrive
 
 constexpr std::array<Field, 1> response_head = {Field{"content-type", "application/grpc", true}};
 // What a client that compresses is told to send instead (grpc/grpc, doc/compression.md).
@@ -62,29 +61,46 @@ class GrpcCall final : public Call {
       if (deadline_ != Clock::time_point::max()) set_deadline(deadline_);
       begin_stream();
     } else {
-      set_deadline(std::min(deadline_, began_ + whole_message_timeout));
+      set_deadline(std::min(deadline_, began_ + host_->request_timeout));
     }
   }
 
-  void body(std::string_view chunk) override {
-    while (open() && !chunk.empty()) {
-      auto message = deframer_.next(chunk);
-      if (deframer_.problem() != Deframer::Problem::none) return reject();
-      if (!message) return;
-      ++method().messages.received;
-      if (method().client_streams) {
-        const CallPtr keep(this);
-        if (stream_) stream_->message(std::move(*message));
-      } else if (request_) {
-        return finish({Code::internal, "a unary call has one request message"});
-      } else {
-        request_ = std::move(*message);
-      }
-    }
-  }
-
-  void body_end() override {
+  void send(std::string_view front, Bytes body) override {
     if (!open()) return;
+    ++method().messages.sent;
+    const std::size_t bytes = body.size();
+    write(front, bytes, std::move(body));
+  }
+  void send_portion(Bytes portion) override {
+    if (open()) exchange_->write(Piece(std::move(portion)));
+  }
+
+ private:
+  std::size_t hear(std::string_view data) override {
+    const std::size_t size = data.size();
+    auto message = deframer_.next(data);
+    if (deframer_.problem() != Deframer::Problem::none) {
+      reject();
+    } else if (message) {
+      take(std::move(*message));
+    } else if (!method().client_streams && !request_) {
+      expect_upload(deframer_.announced());
+    }
+    return size - data.size();
+  }
+
+  void take(Message message) {
+    ++method().messages.received;
+    if (method().client_streams) {
+      if (stream_) stream_->message(std::move(message));
+    } else if (request_) {
+      finish({Code::internal, "a unary call has one request message"});
+    } else {
+      request_ = std::move(message);
+    }
+  }
+
+  void hear_end() override {
     if (deframer_.midway()) return finish({Code::internal, "the request ends within a message"});
     if (method().client_streams) {
       if (stream_) stream_->half_closed();
@@ -96,11 +112,11 @@ class GrpcCall final : public Call {
     begin(std::move(request));
   }
 
-  void send(std::string_view front, Bytes body) override {
-    if (!open()) return;
-    const std::size_t size = front.size() + body.size();
-    if (!admits(size)) return;
-    ++method().messages.sent;
+  void send_front(std::string_view front, std::size_t bytes) override { write(front, bytes, {}); }
+
+  // Begins a message that has `bytes` behind its front. `body` is the first of them.
+  void write(std::string_view front, std::size_t bytes, Bytes body) {
+    const std::size_t size = front.size() + bytes;
     if (!exchange_->responded()) exchange_->respond(200, response_head);
     const char head[prefix] = {0, static_cast<char>(size >> 24U), static_cast<char>(size >> 16U),
                                static_cast<char>(size >> 8U), static_cast<char>(size)};
@@ -109,7 +125,6 @@ class GrpcCall final : public Call {
     exchange_->write(std::move(piece));
   }
 
- private:
   void end(const Status& status) override {
     if (status.ok()) {
       if (!exchange_->responded()) exchange_->respond(200, response_head);
@@ -125,11 +140,11 @@ class GrpcCall final : public Call {
       case Deframer::Problem::compressed:
         return finish({Code::internal, "grpc: compressed flag set with identity or empty encoding"});
       case Deframer::Problem::too_large:
+        struck(limit::request);
         return finish({Code::resource_exhausted, "grpc: received message larger than max (" +
                                                      std::to_string(deframer_.announced()) + " vs. " +
                                                      std::to_string(host_->max_message) + ")"});
-      case Deframer::Problem::no_memory:
-        return finish({Code::resource_exhausted, "too many request bytes are arriving at once"});
+      case Deframer::Problem::no_memory: return refuse_arriving();
       case Deframer::Problem::none: return;
     }
   }

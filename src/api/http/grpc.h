@@ -30,7 +30,7 @@ class Deframer {
   std::optional<Message> next(std::string_view& data);
   [[nodiscard]] Problem problem() const { return problem_; }
   [[nodiscard]] bool midway() const { return !buffer_.empty(); }
-  [[nodiscard]] std::uint64_t announced() const;  // length of the message that was begun
+  [[nodiscard]] std::uint64_t announced() const;  // length of the message that was begun; 0: not known yet
 
  private:
   void count(std::size_t n) {

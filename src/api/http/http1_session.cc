@@ -112,7 +112,8 @@ class Http1Session final : public Session {
 
   void tick(Clock::time_point now) override {
     if (exchange_) exchange_->check_deadline(now);
-    if (!exchange_ && body_since_ && now - *body_since_ > hub_.limits.body_timeout) fail(408);
+    if (!exchange_ && body_since_ && now - *body_since_ > hub_.limits.body_timeout)
+      fail(408, limit::slow_request);
   }
 
   [[nodiscard]] Clock::time_point next_tick() const override {
@@ -158,14 +159,15 @@ class Http1Session final : public Session {
     }
     input_.erase(0, used);
     if (input_.empty() && input_.capacity() > pipeline_limit) input_ = std::string();
-    if (error)
-      return fail(error == beast::error::header_limit ? 431 : error == beast::error::body_limit ? 413 : 400);
+    if (error == beast::error::header_limit) return fail(431, limit::head);
+    if (error == beast::error::body_limit) return fail(413, limit::request);
+    if (error) return fail(400);
     if (parser_->is_header_done() && !std::exchange(judged_, true)) {
       if (const auto missing = left_open(parser_->get()); !missing.empty()) return fail(400, missing);
     }
     if (parser_->is_done()) return dispatch();
     account(input_.size() + parser_->get().body().size());
-    if (hub_.arriving > hub_.limits.max_arriving) return fail(503);
+    if (hub_.arriving > hub_.limits.max_arriving) return fail(503, limit::arriving);
     if (!parser_->is_header_done()) return;
     if (!body_since_) body_since_ = hub_.now;
     if (!std::exchange(continued_, true) && parser_->get()[beast::field::expect] == "100-continue") {
@@ -178,6 +180,7 @@ class Http1Session final : public Session {
   void pipelined() {
     account(input_.size());
     if (hub_.arriving > hub_.limits.max_arriving) {
+      connection_.struck(limit::arriving);
       exchange_->keep_alive_ = false;
       input_ = std::string();
       account(0);
@@ -209,6 +212,11 @@ class Http1Session final : public Session {
     closing_ = true;
     successor_ = make_websocket_session(hub_, connection_, parser_->release());
     if (!input_.empty()) (void)successor_->received(std::exchange(input_, {}));
+  }
+
+  void fail(int status, const Limit& met) {
+    connection_.struck(met);
+    fail(status);
   }
 
   // The input can not be followed any further: a last answer, then the end.

@@ -51,17 +51,18 @@ struct Http2Session::Callbacks {
     me.head_open_ = true;
     if (frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;  // trailers
     const std::int32_t id = frame->hd.stream_id;
-    const bool crowded =
-        me.hub_.handler->backlog->full() && me.queued_output_ > me.hub_.limits.stream_window / 16;
-    if (crowded || me.queued_output_ > me.hub_.limits.max_queued_output) {
+    if (me.hub_.calls >= me.hub_.limits.max_calls) {
+      me.connection_.struck(limit::calls);
       return nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, id, NGHTTP2_REFUSED_STREAM);
     }
+    ++me.hub_.calls;
     auto stream = me.hub_.streams->take();
     stream->open(me, id);
     stream->slot_ = me.streams_.size();
     nghttp2_session_set_stream_user_data(session, id, stream.get());
     me.latest_ = stream.get();
     me.streams_.push_back(std::move(stream));
+    if (me.streams_.size() == me.hub_.limits.max_concurrent_streams) me.connection_.struck(limit::streams);
     return 0;
   }
 
@@ -101,19 +102,25 @@ struct Http2Session::Callbacks {
     Http2Stream* stream = stream_of(user, frame->hd.stream_id);
     if (stream == nullptr) return 0;
     // Dispatched on the head, not on the end of the request: bidirectional streams never end first.
-    if (frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST) me.dispatch(*stream);
+    if (frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST) me.arrive(*stream);
     if ((frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0) me.end_request(*stream);
     return 0;
   }
 
   static int data_chunk(nghttp2_session* session, std::uint8_t, std::int32_t id, const std::uint8_t* data,
                         std::size_t size, void* user) {
-    if (Http2Stream* stream = stream_of(user, id);
-        stream != nullptr && stream->receiver_ && !stream->finished_) {
-      const ReceiverPtr receiver = stream->receiver_;
-      receiver->body({reinterpret_cast<const char*>(data), size});
+    if (Http2Stream* stream = stream_of(user, id)) {
+      const std::string_view chunk(reinterpret_cast<const char*>(data), size);
+      stream->heard_ += size;
+      stream->owed_ += size;
+      if (stream->waits_) {
+        self(user).keep_early(*stream, chunk);
+      } else if (const ReceiverPtr receiver = stream->receiver_; receiver && !stream->finished_) {
+        receiver->body(chunk);
+      }
+      stream->give_window();
     }
-    return nghttp2_session_consume(session, id, size);  // what a receiver keeps, it bounds itself
+    return nghttp2_session_consume_connection(session, size);  // a stream that waits holds up no other
   }
 
   static int stream_closed(nghttp2_session* /*session*/, std::int32_t id, std::uint32_t, void* user) {
@@ -123,6 +130,9 @@ struct Http2Session::Callbacks {
 
   static int frame_sent(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
     if (frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA) self(user).early_pings_ = 0;
+    // This is how the library ends a connection that passes the rate of resets.
+    if (frame->hd.type == NGHTTP2_GOAWAY && frame->goaway.error_code == NGHTTP2_INTERNAL_ERROR)
+      self(user).connection_.struck(limit::cancels);
     const bool ends = (frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA) &&
                       (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
     if (!ends) return 0;
@@ -155,11 +165,13 @@ Http2Session::Http2Session(Hub& hub, Connection& connection)
   const auto options = make_options(hub.limits);
   nghttp2_session_server_new2(&session_, Callbacks::table(), this, options.get());
   const nghttp2_settings_entry settings[] = {
-      {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, hub.limits.max_concurrent_streams},
-      {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, hub.limits.stream_window},
+      {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, hub.limits.first_window},
       {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, static_cast<std::uint32_t>(hub.limits.max_header_bytes)},
+      {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, hub.limits.max_concurrent_streams},
   };
-  nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings, std::size(settings));
+  // No number is announced where there is none (RFC 9113 §6.5.2): some clients keep it in 31 bits.
+  const bool any_number = hub.limits.max_concurrent_streams == Limits::any_number;
+  nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings, std::size(settings) - (any_number ? 1 : 0));
   nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0,
                                         static_cast<std::int32_t>(hub.limits.connection_window));
 }
@@ -193,6 +205,7 @@ bool Http2Session::produce(std::string& out, std::size_t about) {
     if (const ReceiverPtr receiver = stream->receiver_; receiver && !stream->finished_) receiver->writable();
   }
   to_tell_.clear();
+  dispatch_waiting();
   return true;
 }
 
@@ -201,8 +214,52 @@ bool Http2Session::over() const {
   return nghttp2_session_want_read(session_) == 0 && nghttp2_session_want_write(session_) == 0;
 }
 
+// Only whole answers count. They are read or dropped in time, while a watch may stay unread for ever.
+const Limit* Http2Session::crowded() const {
+  if (unread_answers_ > hub_.limits.max_queued_output) return &limit::unread;
+  return unread_answers_ > 2 * Backlog::small && hub_.handler->backlog->full() ? &limit::crowded : nullptr;
+}
+
+void Http2Session::arrive(Http2Stream& stream) {
+  const Limit* met = crowded();
+  if (met == nullptr && waiting_.empty()) return dispatch(stream);
+  if (met != nullptr) connection_.struck(*met);
+  stream.waits_ = true;
+  waiting_.push_back(stream.id_);
+}
+
+void Http2Session::keep_early(Http2Stream& stream, std::string_view data) {
+  if (stream.finished_) return;
+  if (hub_.arriving + data.size() > hub_.limits.max_arriving) {
+    connection_.struck(limit::arriving);
+    stream.mark_finished();
+    nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, stream.id_, NGHTTP2_REFUSED_STREAM);
+    return;
+  }
+  hub_.arriving += data.size();
+  stream.early_.append(data);
+}
+
+void Http2Session::dispatch_waiting() {
+  while (!waiting_.empty() && crowded() == nullptr) {
+    Http2Stream* stream = Callbacks::stream_of(this, waiting_.front());
+    waiting_.pop_front();
+    if (stream == nullptr || stream->finished_) continue;
+    stream->waits_ = false;
+    const std::string body = std::exchange(stream->early_, {});
+    hub_.arriving -= body.size();
+    dispatch(*stream);
+    if (const ReceiverPtr receiver = stream->receiver_; receiver && !stream->finished_ && !body.empty())
+      receiver->body(body);
+    stream->give_window();
+    if (stream->request_ended_) end_request(*stream);
+    changed();
+  }
+}
+
 void Http2Session::dispatch(Http2Stream& stream) {
   if (stream.refused_) {
+    connection_.struck(limit::head);
     static constexpr Field plain[] = {{"content-length", "0", true}};
     return stream.respond(431, plain, true);
   }
@@ -218,7 +275,10 @@ void Http2Session::close_stream(Http2Stream& stream) {
   nghttp2_session_set_stream_user_data(session_, stream.id_, nullptr);
   latest_ = nullptr;
   if (stream.telling_) std::ranges::replace(to_tell_, &stream, nullptr);
+  --hub_.calls;
+  hub_.arriving -= stream.early_.size();
   queued_output_ -= stream.queued_;
+  if (stream.finished_) unread_answers_ -= stream.queued_;
   stream.unqueued(stream.queued_);
   auto owned = std::move(streams_[stream.slot_]);
   if (stream.slot_ + 1 != streams_.size()) {
@@ -238,6 +298,7 @@ void Http2Session::on_client_ping() {
   const auto before = std::exchange(client_ping_, hub_.now);
   if (hub_.limits.ping_min_time.count() == 0 || hub_.now - before >= hub_.limits.ping_min_time) return;
   if (++early_pings_ <= forgiven_pings || ending_) return;
+  connection_.struck(limit::pings);
   static constexpr std::string_view reproach = "too_many_pings";
   nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE, nghttp2_session_get_last_proc_stream_id(session_),
                         NGHTTP2_ENHANCE_YOUR_CALM, reinterpret_cast<const std::uint8_t*>(reproach.data()),
@@ -252,6 +313,7 @@ void Http2Session::keep_alive(Clock::time_point now) {
   if (limits.ping_interval.count() == 0 || ending_) return;
   if (asked_ != Clock::time_point::max()) {
     ending_ = now - asked_ > limits.ping_timeout;
+    if (ending_) connection_.struck(limit::silence);
   } else if (now - heard_ > limits.ping_interval) {
     asked_ = now;
     nghttp2_submit_ping(session_, NGHTTP2_FLAG_NONE, keep_alive_mark);
@@ -264,7 +326,9 @@ void Http2Session::drop_unread(Clock::time_point now) {
   if (queued_output_ == 0) return;
   const auto patience = hub_.patience();
   for (const auto& stream : streams_) {
-    if (!stream->finished_ || stream->queued_ == 0 || now - stream->progress_ <= patience) continue;
+    const bool answer = stream->finished_ || stream->reader_expected_;
+    if (!answer || stream->queued_ == 0 || now - stream->progress_ <= patience) continue;
+    connection_.stalled();
     nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, stream->id_, NGHTTP2_CANCEL);
     changed();
   }
@@ -273,6 +337,7 @@ void Http2Session::drop_unread(Clock::time_point now) {
 void Http2Session::tick(Clock::time_point now) {
   keep_alive(now);
   drop_unread(now);
+  dispatch_waiting();  // other connections may have made room
   if (now < next_deadline_) return;
   next_deadline_ = Clock::time_point::max();
   std::vector<ReceiverPtr> due;

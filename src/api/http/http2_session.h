@@ -2,6 +2,7 @@
 // the streams have queued, into the buffer of the flush, as far as the client's windows allow.
 #pragma once
 
+#include <list>
 #include <memory>
 #include <vector>
 
@@ -30,6 +31,10 @@ class Http2Session final : public Session {
   friend class Http2Stream;
   struct Callbacks;
 
+  [[nodiscard]] const Limit* crowded() const;
+  void arrive(Http2Stream& stream);
+  void keep_early(Http2Stream& stream, std::string_view data);
+  void dispatch_waiting();
   void dispatch(Http2Stream& stream);
   void end_request(Http2Stream& stream);
   void close_stream(Http2Stream& stream);
@@ -45,6 +50,8 @@ class Http2Session final : public Session {
   Http2Stream* latest_ = nullptr;      // that nghttp2 called about
   std::vector<Http2Stream*> to_tell_;  // writable again; told once the output of the turn is framed
   std::size_t queued_output_ = 0;      // of all streams
+  std::size_t unread_answers_ = 0;     // of that, of the finished ones
+  std::list<std::int32_t> waiting_;    // streams that wait for the client to read; some may be gone
   Clock::time_point next_deadline_ = Clock::time_point::max();
   Clock::time_point heard_;                             // when bytes last came
   Clock::time_point asked_ = Clock::time_point::max();  // when a ping went out that is not answered yet

@@ -44,7 +44,9 @@ void Http2Stream::reset() {
   session_ = nullptr;
   id_ = 0;
   method_ = target_ = {};
-  queue_at_ = piece_at_ = queued_ = 0;
+  queue_at_ = piece_at_ = queued_ = heard_ = owed_ = 0;
+  std::string().swap(early_);
+  waits_ = paused_ = widened_ = reader_expected_ = false;
   deadline_ = Clock::time_point::max();
   responded_ = finished_ = deferred_ = request_ended_ = refused_ = was_full_ = telling_ = false;
 }
@@ -121,7 +123,7 @@ void Http2Stream::write(Piece piece) {
 
 void Http2Stream::finish(std::span<const Field> trailers) {
   if (finished_ || session_ == nullptr) return;
-  finished_ = true;
+  mark_finished();
   for (const auto& field : trailers) {
     if (field.literal) {
       trailers_.push_back({field, {}, {}});
@@ -142,9 +144,34 @@ void Http2Stream::finish(std::span<const Field> trailers) {
 
 void Http2Stream::abort() {
   if (session_ == nullptr) return;
-  finished_ = true;
+  mark_finished();
   nghttp2_submit_rst_stream(session_->session_, NGHTTP2_FLAG_NONE, id_, NGHTTP2_INTERNAL_ERROR);
   session_->changed();
+}
+
+void Http2Stream::mark_finished() {
+  if (!std::exchange(finished_, true)) session_->unread_answers_ += queued_;
+}
+
+void Http2Stream::resume_reading() {
+  if (!std::exchange(paused_, false) || session_ == nullptr) return;
+  give_window();
+  session_->changed();
+}
+
+// A window begins small, so that many streams can wait at little cost. It grows for a request that is read.
+void Http2Stream::give_window() {
+  if (paused_ || waits_ || owed_ == 0) return;
+  const Limits& limits = session_->hub_.limits;
+  if (heard_ >= limits.first_window / 8 && !std::exchange(widened_, true)) {
+    nghttp2_session_set_local_window_size(session_->session_, NGHTTP2_FLAG_NONE, id_,
+                                          static_cast<std::int32_t>(limits.stream_window));
+  }
+  nghttp2_session_consume_stream(session_->session_, id_, std::exchange(owed_, 0));
+}
+
+void Http2Stream::struck(const Limit& limit) {
+  if (session_ != nullptr) session_->connection_.struck(limit);
 }
 
 void Http2Stream::set_deadline(Clock::time_point at) {
@@ -182,6 +209,7 @@ ssize_t Http2Stream::read(std::uint8_t* to, std::size_t room, std::uint32_t* fla
   }
   unqueued(taken);
   session_->queued_output_ -= taken;
+  if (finished_) session_->unread_answers_ -= taken;
   if (taken != 0) progress_ = session_->hub_.now;
   if (was_full_ && queued_ <= high_water() / 2) {
     was_full_ = false;

@@ -29,6 +29,9 @@ class Http2Stream final : public Exchange {
   void finish(std::span<const Field> trailers) override;
   void abort() override;
   void set_deadline(Clock::time_point at) override;
+  void pause_reading() override { paused_ = true; }
+  void resume_reading() override;
+  void struck(const Limit& limit) override;
 
  private:
   friend class Http2Session;
@@ -47,6 +50,8 @@ class Http2Stream final : public Exchange {
   void add_header(std::string_view name, std::string_view value);
   ssize_t read(std::uint8_t* to, std::size_t room, std::uint32_t* flags);
   void submit_trailers();
+  void mark_finished();
+  void give_window();
 
   Http2Session* session_ = nullptr;
   std::int32_t id_ = 0;
@@ -64,6 +69,12 @@ class Http2Stream final : public Exchange {
     Part name, value;
   };
   std::vector<Trailer> trailers_;
+  std::string early_;      // of the request's body, while the stream waits
+  std::size_t heard_ = 0;  // bytes of the request's body
+  std::size_t owed_ = 0;   // of those, not yet given back as window
+  bool waits_ = false;     // the handler has not seen it yet
+  bool paused_ = false;
+  bool widened_ = false;   // its window
   bool deferred_ = false;  // the data provider waits for resume
   bool request_ended_ = false;
   bool refused_ = false;        // the head was too long: answered already

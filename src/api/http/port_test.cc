@@ -283,39 +283,6 @@ TEST(Port, ClosedWindowHoldsTheStreamNotTheOthers) {
   EXPECT_EQ(client.unary("/t/Big", "100000").messages().at(0).size(), 100'005U);  // in windows of 1000
 }
 
-TEST(Port, StreamsBeyondTheOutputBoundAreRefused) {
-  EchoServer server(Limits{.max_queued_output = 100'000});
-  Http2Client client(server.io, server.port(), 0);  // takes nothing
-  const auto big = client.call("/t/Big", "200000");
-  EXPECT_TRUE(client.until([&] { return !client.response(big).status.empty(); }));
-  const auto refused = client.finished(client.call("/t/Echo", "x"));
-  EXPECT_EQ(refused.error, static_cast<std::uint32_t>(NGHTTP2_REFUSED_STREAM));
-}
-
-TEST(Port, UnreadAnswersOfAllClientsAreBoundedTogether) {
-  EchoServer server;
-  server.echo.backlog->limit = 1'000'000;
-  std::vector<std::unique_ptr<Http2Client>> deaf;
-  std::vector<std::int32_t> asked;
-  for (int i = 0; i < 10; ++i) {
-    deaf.push_back(std::make_unique<Http2Client>(server.io, server.port(), 0));  // takes nothing
-    asked.push_back(deaf.back()->call("/t/Big", "400000"));
-  }
-  const auto answered = [&](std::size_t i) { return !deaf[i]->response(asked[i]).status.empty(); };
-  for (std::size_t i = 0; i < deaf.size(); ++i) EXPECT_TRUE(deaf[i]->until([&] { return answered(i); }));
-  for (std::size_t i = 0; i < deaf.size(); ++i)  // Resource exhausted
-    EXPECT_EQ(deaf[i]->response(asked[i]).grpc_status(), i < 2 ? "" : "8");
-  EXPECT_LE(server.echo.backlog->bytes, 1'000'000U);
-  Http2Client other(server.io, server.port());
-  EXPECT_EQ(other.unary("/t/Echo", "x").grpc_status(), "0");  // small answers are not refused
-  EXPECT_EQ(other.unary("/t/Big", "400000").grpc_status(), "8");
-  deaf.erase(deaf.begin());  // it hangs up
-  EXPECT_TRUE(other.until([&] { return server.echo.backlog->bytes < 500'000; }));
-  EXPECT_EQ(other.unary("/t/Big", "400000").grpc_status(), "0");
-  deaf.clear();
-  EXPECT_TRUE(other.until([&] { return server.echo.backlog->bytes == 0; }));
-}
-
 TEST(Port, StreamsGoOnLeanWhileTooMuchIsUnread) {
   EchoServer server;
   Http2Client deaf(server.io, server.port(), 0);

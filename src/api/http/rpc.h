@@ -5,9 +5,11 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "api/http/allowance.h"
 #include "api/http/code.h"
 #include "api/http/exchange.h"
 #include "core/bytes.h"
@@ -100,6 +102,10 @@ class CallHost {
   std::size_t max_message = (3U << 19U) + (1U << 19U);  // etcd: 1.5 MiB and 512 KiB for gRPC
   std::size_t max_partial = 256U << 20U;                // of all messages that have begun to arrive
   std::size_t partial = 0;                              // how much that is now
+  // Single requests wait for these two in turn. A client that stalls within a request holds only the first.
+  Allowance uploads{128U << 20U};  // for large ones, while they arrive
+  Allowance requests{32U << 20U};  // for those that have arrived, until they are answered
+  Clock::duration request_timeout = std::chrono::seconds(60);  // for a single request to arrive
 };
 
 class Call : public Receiver {
@@ -119,11 +125,23 @@ class Call : public Receiver {
   }  // false: nothing sent arrives any more
   [[nodiscard]] std::size_t queued() const { return exchange_ ? exchange_->queued() : 0; }
   [[nodiscard]] bool has_room() const { return open() && exchange_->has_room(); }
-  // Too much waits for clients to read it: not the time to begin what has a large answer.
-  [[nodiscard]] bool crowded() const { return open() && exchange_->backlog().full(); }
+  [[nodiscard]] const Backlog& backlog() const { return exchange_->backlog(); }  // while it is open
+  void struck(const Limit& limit) const {
+    if (exchange_) exchange_->struck(limit);
+  }
+
+  // Makes the client of a stream wait. A few messages may still come before it does.
+  void pause();
+  void resume();  // messages may come from within
+  // The request takes no memory any more, though the call goes on: other requests need not wait for it.
+  void release_request() { share_.release(); }
 
   // One message: `front` (at most 60 bytes) and `body` together. Ignored when not open.
   virtual void send(std::string_view front, Bytes body) = 0;
+  // The one message of a call, where it is too large for memory: `front`, then portions of `bytes` in all.
+  // finish() follows.
+  void begin_portions(std::string_view front, std::size_t bytes);
+  virtual void send_portion(Bytes portion) = 0;
   void finish(Status status);
   void reply(std::string_view front, Bytes body) {
     send(front, std::move(body));
@@ -132,20 +150,29 @@ class Call : public Receiver {
   void attach(std::unique_ptr<CallStream> stream);
   [[nodiscard]] CallStream* stream() const { return stream_.get(); }
 
+  void body(std::string_view chunk) final;
+  void body_end() final;
   void writable() override;
   void deadline() override;
   void closed() override;
 
  protected:
-  virtual void end(const Status& status) = 0;  // tells the client
-  void begin(Message message);                 // runs a method of one request
-  bool begin_stream();                         // opens a client-streaming method; false: not admitted
+  // Takes some of the request from the front of `data`, and tells how much. Not called during a pause.
+  virtual std::size_t hear(std::string_view data) = 0;
+  virtual void hear_end() = 0;
+  virtual void send_front(std::string_view front, std::size_t bytes) = 0;  // of begin_portions()
+  virtual void end(const Status& status) = 0;                              // tells the client
+  void begin(Message message);                                             // runs a method of one request
+  bool begin_stream();  // opens a client-streaming method; false: not admitted
   void set_deadline(Clock::time_point at) {
     if (exchange_) exchange_->set_deadline(at);
   }
   void settle(Code code);
-  // Whether the one answer of a call may wait for its client; if not, the client has been told.
-  [[nodiscard]] bool admits(std::size_t answer);
+  // A single request of this size has begun to arrive. The call pauses until there is memory for it.
+  void expect_upload(std::size_t bytes);
+  // Counts a request that has arrived and waits. False: too many bytes do, and the call is refused.
+  [[nodiscard]] bool hold(std::size_t bytes);
+  void refuse_arriving();
 
   CallHost* host_;
   const Method* method_;
@@ -159,6 +186,21 @@ class Call : public Receiver {
   class Held;
   void run(Message message);
   void open_stream();
+  std::string_view feed(std::string_view data);  // what is left of it
+  void start(Message message);
+  bool count();
+
+  Allowance::Share upload_;
+  Allowance::Share share_;
+  std::optional<Message> queued_request_;  // that waits for its share
+  std::string unheard_;                    // arrived during a pause
+  std::size_t unheard_at_ = 0;
+  std::size_t held_ = 0;
+  std::size_t partial_ = 0;  // of host_->partial
+  bool paused_ = false;
+  bool feeding_ = false;
+  bool end_due_ = false;  // the request ended during a pause
+  bool has_request_ = false;
 };
 
 }  // namespace quorate::http

@@ -14,6 +14,18 @@ namespace quorate::http {
 class SerialExchange : public Exchange {
  public:
   void set_deadline(Clock::time_point at) final { deadline_ = at; }
+  void struck(const Limit& limit) final {
+    if (!over()) connection_->struck(limit);
+  }
+  // Only a WebSocket has something left to read: a request of HTTP/1.1 is whole before it is handled.
+  void pause_reading() final {
+    if (over() || version() != Version::websocket) return;
+    paused_ = true;
+    connection_->transport().pause_reading();
+  }
+  void resume_reading() final {
+    if (std::exchange(paused_, false)) connection_->transport().resume_reading();
+  }
 
   void check_deadline(Clock::time_point now) {
     if (deadline_ > now) return;
@@ -32,6 +44,8 @@ class SerialExchange : public Exchange {
   static void end(std::unique_ptr<Kind>& exchange) {
     if (!exchange) return;
     const auto ended = std::move(exchange);
+    if (!ended->connection_->closed()) ended->resume_reading();  // for the client's last words
+    ended->paused_ = false;
     ended->connection_ = nullptr;  // calls of the receiver go nowhere from here on
     ended->unqueued(ended->queued_);
     if (const ReceiverPtr receiver = std::move(ended->receiver_)) receiver->closed();
@@ -52,6 +66,7 @@ class SerialExchange : public Exchange {
 
  private:
   Connection* connection_;
+  bool paused_ = false;
 };
 
 }  // namespace quorate::http
