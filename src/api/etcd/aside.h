@@ -1,7 +1,8 @@
 // Work that would keep the reactor from its clients: large reads, large JSON. Done on other threads, one
-// piece after the other, a bounded number waiting; what comes of it is taken up on the reactor again.
+// piece after the other; what comes of it is taken up on the reactor again.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <deque>
 #include <functional>
@@ -24,7 +25,6 @@ class Aside {
   // Where pieces run; for tests that want to say when.
   using Executor = std::function<void(Piece)>;
 
-  static constexpr std::size_t most_waiting = 256;
   static constexpr std::size_t at_once = 2;
 
   explicit Aside(boost::asio::io_context& io, Executor elsewhere = {})
@@ -38,12 +38,13 @@ class Aside {
   Aside(const Aside&) = delete;
   Aside& operator=(const Aside&) = delete;
 
-  // `done(work())`, with `work` elsewhere and `done` on the reactor. Neither, and false, if too much waits.
-  // `wanted` is asked on the reactor when it is the work's turn; where it says no, that was all.
+  // `done(work())`, with `work` elsewhere and `done` on the reactor.
+  // `wanted` is asked on the reactor when it is the work's turn, and maybe before; where it says no, that
+  // was all. Any number may wait, since each is a call and calls are bounded.
   // Whatever these hold is copied and destroyed on the reactor only.
   template <class Work, class Done>
-  [[nodiscard]] bool run(Work work, Done done, Wanted wanted = {}) {
-    if (waiting_.size() + running_ >= most_waiting) return false;
+  void run(Work work, Done done, Wanted wanted = {}) {
+    if (waiting_.size() >= sweep_at_) sweep();
     auto task = std::make_unique<Task<Work, Done>>(std::move(work), std::move(done));
     waiting_.push_back({std::move(wanted), [this, io = io_, alive = alive_, task = std::move(task),
                                             busy = boost::asio::make_work_guard(*io_)]() mutable {
@@ -56,7 +57,6 @@ class Aside {
                           });
                         }});
     begin();
-    return true;
   }
 
  private:
@@ -74,7 +74,19 @@ class Aside {
     Piece piece;
   };
 
+  // Calls that were cancelled would pile up while the threads are busy.
+  void sweep() {
+    sweep_at_ = SIZE_MAX;
+    for (std::size_t n = waiting_.size(); n > 0 && !waiting_.empty(); --n) {
+      Waiting next = std::move(waiting_.front());
+      waiting_.pop_front();
+      if (!next.wanted || next.wanted()) waiting_.push_back(std::move(next));
+    }
+    sweep_at_ = std::max(first_sweep, 2 * waiting_.size());
+  }
+
   void begin() {
+    if (std::exchange(beginning_, true)) return;  // `wanted` may add work
     while (running_ < at_once && !waiting_.empty()) {
       Waiting next = std::move(waiting_.front());
       waiting_.pop_front();
@@ -82,6 +94,7 @@ class Aside {
       ++running_;
       start(std::move(next.piece));
     }
+    beginning_ = false;
   }
   void start(Piece piece) {
     if (elsewhere_) return elsewhere_(std::move(piece));
@@ -89,11 +102,15 @@ class Aside {
     boost::asio::post(*threads_, std::move(piece));
   }
 
+  static constexpr std::size_t first_sweep = 256;
+
   boost::asio::io_context* io_;
   Executor elsewhere_;
   std::unique_ptr<boost::asio::thread_pool> threads_;  // once they are needed
   std::deque<Waiting> waiting_;
+  std::size_t sweep_at_ = first_sweep;
   std::size_t running_ = 0;
+  bool beginning_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

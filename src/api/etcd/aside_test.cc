@@ -29,11 +29,11 @@ TEST(AsideTest, WorksOnAnotherThreadAndTellsOnThisOne) {
   Aside aside(io);
   std::thread::id there;
   std::thread::id here;
-  ASSERT_TRUE(aside.run([] { return std::this_thread::get_id(); },
-                        [&](std::thread::id worked) {
-                          there = worked;
-                          here = std::this_thread::get_id();
-                        }));
+  aside.run([] { return std::this_thread::get_id(); },
+            [&](std::thread::id worked) {
+              there = worked;
+              here = std::this_thread::get_id();
+            });
   io.run();
   EXPECT_EQ(here, std::this_thread::get_id());
   EXPECT_NE(there, here);
@@ -47,11 +47,21 @@ TEST(AsideTest, WhatTheWorkAndItsEndHoldIsCopiedAndDestroyedOnThisThread) {
     Aside aside(io);
     const Homebody held(astray);
     for (int i = 0; i < 3; ++i) {
-      ASSERT_TRUE(aside.run([held] { return 1; }, [held](int) {}));
+      aside.run([held] { return 1; }, [held](int) {});
     }
     io.run_one();
   }
   EXPECT_EQ(astray, 0);
+}
+
+TEST(AsideTest, WorkThatIsNotWantedDoesNotPileUp) {
+  boost::asio::io_context io;
+  std::vector<Aside::Piece> never_done;
+  Aside aside(io, [&](Aside::Piece piece) { never_done.push_back(std::move(piece)); });
+  const auto held = std::make_shared<int>();
+  for (std::size_t i = 0; i < 10'000; ++i)
+    aside.run([held] { return 1; }, [](int) {}, [i] { return i < Aside::at_once; });
+  EXPECT_LT(held.use_count(), 1'000);
 }
 
 TEST(AsideTest, NobodyIsToldWhenItIsGone) {
@@ -59,7 +69,7 @@ TEST(AsideTest, NobodyIsToldWhenItIsGone) {
   int told = 0;
   {
     Aside aside(io);
-    ASSERT_TRUE(aside.run([] { return 1; }, [&](int) { ++told; }));
+    aside.run([] { return 1; }, [&](int) { ++told; });
   }
   io.run();
   EXPECT_EQ(told, 0);

@@ -10,6 +10,7 @@ namespace quorate::api::etcd {
 
 Core::Core(boost::asio::io_context& io, Backend& backend, Settings settings)
     : callers(backend, settings.users),
+      sorting(2 * settings.max_sort_bytes),
       io_(&io),
       backend_(&backend),
       settings_(std::move(settings)),
@@ -31,13 +32,24 @@ void Core::fill(etcdserverpb::ResponseHeader& header, std::int64_t revision) con
   header.set_raft_term(status.epoch.value);
 }
 
+std::optional<Bytes> Core::command_of(http::Call& call, models::etcd::Op op, Message request) {
+  if (request.size() > settings_.max_request_bytes) {
+    call.struck(limit::request);
+    call.finish(fault::request_too_large);
+    return std::nullopt;
+  }
+  const auto who = callers.of(call);
+  if (who) return models::etcd::on_behalf(*who, std::move(request).tagged(static_cast<std::uint8_t>(op)));
+  call.finish(who.error());
+  return std::nullopt;
+}
+
 void Core::propose(CallPtr call, models::etcd::Op op, Message request) {
-  if (request.size() > settings_.max_request_bytes) return call->finish(fault::request_too_large);
-  const auto who = callers.of(*call);
-  if (!who) return call->finish(who.error());
-  backend_->propose(
-      models::etcd::on_behalf(*who, std::move(request).tagged(static_cast<std::uint8_t>(op))),
-      [this, call = std::move(call)](replica::Outcome<Bytes> outcome) { answer(*call, outcome); });
+  auto command = command_of(*call, op, std::move(request));
+  if (!command) return;
+  backend_->propose(std::move(*command), [this, call = std::move(call)](replica::Outcome<Bytes> outcome) {
+    answer(*call, outcome);
+  });
 }
 
 void Core::propose(http::Call& call, models::etcd::Op op, const google::protobuf::MessageLite& request,
@@ -95,36 +107,28 @@ bool Core::still_admitted(http::Call& call) {
 
 void Core::read_failed(http::Call& call, replica::Failure why) {
   ++counters.reads_failed;
+  if (why == replica::Failure::overloaded) call.struck(limit::pending);
   if (why == replica::Failure::timed_out) ++counters.reads_timed_out;
   call.finish(status_of(why));
 }
 
-void Core::answer(http::Call& call, const replica::Outcome<Bytes>& outcome) {
+std::optional<models::etcd::Result> Core::result_of(http::Call& call,
+                                                    const replica::Outcome<Bytes>& outcome) {
   auto result = decode(outcome);
-  if (!result) {
-    ++counters.proposals_failed;
-    return call.finish(std::move(result.error()));
-  }
-  answer(call, std::move(*result));
+  if (result) return std::move(*result);
+  ++counters.proposals_failed;
+  if (!outcome && outcome.error() == replica::Failure::overloaded) call.struck(limit::pending);
+  call.finish(std::move(result.error()));
+  return std::nullopt;
+}
+
+void Core::answer(http::Call& call, const replica::Outcome<Bytes>& outcome) {
+  if (auto result = result_of(call, outcome)) answer(call, std::move(*result));
 }
 
 void Core::answer(http::Call& call, models::etcd::Result result) {
   if (result.error != models::etcd::Error::none) return call.finish(status_of(result.error));
   call.reply(front(result.revision).view(), std::move(result.body));
-}
-
-void Core::answer(const CallPtr& call, models::etcd::Reading reading) {
-  if (auto* result = std::get_if<models::etcd::Result>(&reading)) return answer(*call, std::move(*result));
-  // Many that ask for much and read nothing would have others wait for answers that nobody takes: where too
-  // much is unread by the time a read's turn comes, it is not worth doing.
-  const auto wanted = [call] {
-    if (call->crowded()) call->finish(fault::too_many_requests);
-    return call->open();
-  };
-  const bool taken = aside_.run(
-      std::get<models::etcd::LongRead>(std::move(reading)),
-      [this, call](models::etcd::Result result) { answer(*call, std::move(result)); }, wanted);
-  if (!taken) call->finish(fault::too_many_requests);
 }
 
 void Core::reply(http::Call& call, const google::protobuf::MessageLite& response) {

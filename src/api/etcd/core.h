@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <optional>
 #include <random>
 #include <string>
 #include <vector>
@@ -27,16 +28,20 @@ struct Settings {
   std::size_t max_request_bytes = 3U << 19U;             // 1.5 MiB, as etcd
   std::size_t max_unread_bytes = std::size_t{1} << 30U;  // of answers, over all clients (http::Backlog)
   int max_txn_ops = 128;
-  std::int64_t min_lease_ttl = 1;       // seconds; etcd's is 1.5 election timeouts, rounded up
-  std::size_t max_watchers = 65'536;    // of one stream
-  std::size_t max_keep_alives = 4'096;  // of one stream, unanswered
+  std::int64_t min_lease_ttl = 1;        // seconds; etcd's is 1.5 election timeouts, rounded up
+  std::size_t max_watchers = 1'000'000;  // of one stream
+  std::size_t max_keep_alives = 4'096;   // of one stream, unanswered; then its client waits
   std::chrono::milliseconds progress_interval{600'000};  // of watchers that asked for progress
   bool gateway = true;
   std::vector<std::string> hosts{};  // see Access
   std::vector<std::string> origins{};
   std::chrono::milliseconds no_leader_timeout{3'000};  // then streams that require a leader are ended
   UserSettings users{};
-  Aside::Executor elsewhere{};  // of long work; by default threads of its own
+  Aside::Executor elsewhere{};                   // of long work; by default threads of its own
+  std::size_t max_sort_bytes = 512U << 20U;      // to sort one answer that goes out in portions; two at once
+  std::size_t max_pending_bytes = 32U << 20U;    // of requests without an answer; further ones wait ...
+  std::size_t max_arriving_bytes = 256U << 20U;  // ... and hold no more than this meanwhile
+  std::chrono::milliseconds request_timeout{60'000};  // for a request to arrive
 };
 
 class Core {
@@ -59,6 +64,16 @@ class Core {
   // A command through the log on behalf of who calls; `request` is its protobuf form, already validated.
   // Answers the call.
   void propose(CallPtr call, models::etcd::Op op, Message request);
+  // The same, but `answer` is given the result of a command that was executed.
+  template <class F>
+  void propose(CallPtr call, models::etcd::Op op, Message request, F answer) {
+    auto command = command_of(*call, op, std::move(request));
+    if (!command) return;
+    backend_->propose(std::move(*command), [this, call = std::move(call), answer = std::move(answer)](
+                                               const replica::Outcome<Bytes>& outcome) mutable {
+      if (auto result = result_of(*call, outcome)) answer(call, std::move(*result));
+    });
+  }
   // The same, with what comes of it given to `done`; not if the call is answered because its token is no
   // good.
   void propose(http::Call& call, models::etcd::Op op, const google::protobuf::MessageLite& request,
@@ -90,10 +105,10 @@ class Core {
   void read_failed(http::Call& call, replica::Failure why);
 
   Callers callers;
+  http::Allowance sorting;  // for answers that go out in portions
 
   void answer(http::Call& call, const replica::Outcome<Bytes>& outcome);
   void answer(http::Call& call, models::etcd::Result result);
-  void answer(const CallPtr& call, models::etcd::Reading reading);  // at once, or when it has been read
   // `response` whole, its header filled.
   static void reply(http::Call& call, const google::protobuf::MessageLite& response);
   static void send(http::Call& call, const google::protobuf::MessageLite& response);
@@ -115,6 +130,9 @@ class Core {
  private:
   // The caller may have lost a right while the call waited. Then the call is answered.
   [[nodiscard]] bool still_admitted(http::Call& call);
+  // Where these give nothing, they have answered the call.
+  std::optional<Bytes> command_of(http::Call& call, models::etcd::Op op, Message request);
+  std::optional<models::etcd::Result> result_of(http::Call& call, const replica::Outcome<Bytes>& outcome);
 
   boost::asio::io_context* io_;
   Backend* backend_;

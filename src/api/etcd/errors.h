@@ -118,6 +118,12 @@ inline constexpr Fault change_pending{
 // etcd's gRPC says how large; whoever gets it asks for a limit, or for RangeStream.
 inline constexpr Fault response_too_large{Code::resource_exhausted,
                                           "grpc: trying to send message larger than max"};
+inline constexpr Fault too_much_to_sort{
+    Code::resource_exhausted,
+    "quorate: sorting this range takes too much memory: set a limit, or do not sort"};
+inline constexpr Fault too_many_compared{
+    Code::resource_exhausted,
+    "quorate: a transaction that writes may compare at most 1000000 keys; nothing was written"};
 inline constexpr Fault malformed{Code::internal, "the request is not a valid message"};
 
 // Locks and elections answer with the client library's errors (etcd client/v3/concurrency); see
@@ -128,6 +134,28 @@ inline constexpr Fault election_no_leader{Code::unknown, "election: no leader"};
 inline constexpr Fault session_expired{Code::unknown, "mutex: session is expired"};
 
 }  // namespace fault
+
+// Beside those of the port.
+namespace limit {
+
+using namespace http::limit;
+
+inline constexpr http::Limit txn_ops{"a transaction is refused, because it has too many operations",
+                                     "keyspace.max_txn_ops (--max-txn-ops)"};
+inline constexpr http::Limit watchers{"a watcher is refused, because its stream has too many",
+                                      "keyspace.limits.watchers_per_stream"};
+inline constexpr http::Limit sorting{"a sorted range is refused, because sorting it takes too much memory",
+                                     "keyspace.limits.sort_memory"};
+inline constexpr http::Limit pending{"a request is refused, because too many wait for the cluster",
+                                     "node.memory"};
+// All members must decide alike, so this one has no setting.
+inline constexpr http::Limit compared{
+    "a transaction is refused, because it writes and compares more than 1,000,000 keys", ""};
+inline constexpr http::Limit answer{"an answer is refused, because a message holds at most 2 GiB", ""};
+inline constexpr http::Limit answer_of_write{"a write was carried out, but its answer could not be given",
+                                             ""};
+
+}  // namespace limit
 
 [[nodiscard]] Status status_of(models::etcd::Error error);
 [[nodiscard]] Status status_of(replica::Failure failure);

@@ -4,10 +4,15 @@
 
 #include <boost/asio/post.hpp>
 
+#include "api/etcd/large_answers.h"
+
 namespace quorate::api::etcd {
 
 namespace pb = etcdserverpb;
+using models::etcd::Error;
 using models::etcd::Op;
+using models::etcd::Portions;
+using models::etcd::Result;
 
 namespace {
 
@@ -72,7 +77,88 @@ void look_at(const pb::TxnRequest& txn, Reading& reading) {
   }
 }
 
+// A request is kept until it is answered, for its keys alone.
+void forget_values(pb::TxnRequest& txn) {
+  for (auto* branch : {txn.mutable_success(), txn.mutable_failure()}) {
+    for (auto& op : *branch) {
+      if (op.has_request_txn()) forget_values(*op.mutable_request_txn());
+      if (op.has_request_put()) std::string().swap(*op.mutable_request_put()->mutable_value());
+    }
+  }
+}
+
+std::shared_ptr<Portions> portions_of(Core& core, const pb::TxnRequest& request) {
+  return std::make_shared<Portions>(moment_of(core, true), request);
+}
+
+std::shared_ptr<Portions> portions_of(Core& core, const pb::RangeRequest& request) {
+  if (request.limit() <= 0 && !request.count_only())
+    return std::make_shared<Portions>(moment_of(core, true), request);
+  pb::RangeRequest counting = request;  // a page does not read the keys behind it
+  counting.set_count_only(true);
+  return std::make_shared<Portions>(moment_of(core, true), request, core.model().begin_range(counting));
+}
+
+bool fits(const http::Call& call, const Result& result) {
+  return result.error != Error::too_large && call.backlog().takes(result.body.size());
+}
+
 }  // namespace
+
+bool KvService::refuses(http::Call& call, const pb::RangeRequest& request) {
+  return core_.callers.refuses(call, request);
+}
+
+bool KvService::refuses(http::Call& call, const pb::TxnRequest& request) {
+  return core_.callers.refuses(call, request, core_.backend().engine());
+}
+
+// An answer is read once and queued whole where memory allows. Otherwise it goes out in portions.
+template <class Request>
+void KvService::answer(const CallPtr& call, const Request& request, models::etcd::Reading reading) {
+  if (!call->open()) return;
+  if (auto* result = std::get_if<Result>(&reading))
+    return fits(*call, *result) ? core_.answer(*call, std::move(*result)) : read_in_portions(call, request);
+  const auto kept = std::make_shared<const Request>(request);
+  core_.aside().run(
+      std::get<models::etcd::LongRead>(std::move(reading)),
+      [this, call, kept](Result result) { answer(call, *kept, std::move(result)); },
+      [this, call, kept] {
+        if (!call->open()) return false;
+        if (!call->backlog().pressed()) return true;
+        read_in_portions(call, *kept);
+        return false;
+      });
+}
+
+// From a later state than was first read, which is as good: the call has been open all the time.
+template <class Request>
+void KvService::read_in_portions(const CallPtr& call, const Request& request) {
+  core_.settled(call, [this, request](const CallPtr& ready) {
+    if (refuses(*ready, request)) return;
+    answer_read(core_, ready, portions_of(core_, request));
+  });
+}
+
+// Every member applies a write, so the model keeps only so many of the records for its answer. This member
+// reads them from history then.
+template <class Request>
+void KvService::write(CallPtr call, Op op, Message message, Request request) {
+  auto done = [this, request = std::move(request)](const CallPtr& waiting, Result result) {
+    if (!waiting->open()) return;
+    if (fits(*waiting, result)) return core_.answer(*waiting, std::move(result));
+    if (result.body.empty()) {
+      waiting->struck(limit::compared);
+      return waiting->finish(fault::too_many_compared);
+    }
+    auto portions = std::make_shared<Portions>(moment_of(core_, false), request, result);
+    const bool whole = result.error == Error::none;
+    if (whole && (portions->obstacle() != Portions::Obstacle::none || portions->sorts()))
+      return core_.answer(*waiting, std::move(result));  // better too much memory than no answer
+    answer_write(core_, waiting, std::move(portions));
+  };
+  core_.propose(std::move(call), op, std::move(message), std::move(done));
+}
 
 void KvService::add_to(Router& router) {
   router.unary<pb::RangeRequest, pb::RangeResponse>(
@@ -105,7 +191,7 @@ void KvService::range(CallPtr call, const Message& message) {
 }
 
 void KvService::range_now(const CallPtr& call, const pb::RangeRequest& request) {
-  if (!core_.callers.refuses(*call, request)) core_.answer(call, core_.model().begin_range(request));
+  if (!refuses(*call, request)) answer(call, request, core_.model().begin_range(request));
 }
 
 // One state, handed out in parts; only the last holds header, more and count.
@@ -142,19 +228,23 @@ void KvService::delete_range(CallPtr call, Message message) {
   pb::DeleteRangeRequest request;
   if (!parse(*call, message, request)) return;
   if (Status bad = validate(request); !bad.ok()) return call->finish(std::move(bad));
-  core_.propose(std::move(call), Op::delete_range, std::move(message));
+  write(std::move(call), Op::delete_range, std::move(message), std::move(request));
 }
 
 void KvService::txn(CallPtr call, Message message) {
   pb::TxnRequest request;
   if (!parse(*call, message, request)) return;
   if (Status bad = validate(request, core_.settings().max_txn_ops); !bad.ok()) {
+    if (bad.message == fault::too_many_ops.text) call->struck(limit::txn_ops);
     return call->finish(std::move(bad));
   }
   Reading reading;
   look_at(request, reading);
-  if (reading.grows) return core_.propose_growth(std::move(call), Op::txn, std::move(message));
-  if (!reading.only) return core_.propose(std::move(call), Op::txn, std::move(message));
+  if (reading.grows && !core_.has_room(call, message.size())) return;
+  if (!reading.only) {
+    forget_values(request);
+    return write(std::move(call), Op::txn, std::move(message), std::move(request));
+  }
   if (reading.serializable) return read_txn_now(call, request);
   core_.linearizable(std::move(call), [this, request = std::move(request)](const CallPtr& ready) {
     read_txn_now(ready, request);
@@ -162,8 +252,7 @@ void KvService::txn(CallPtr call, Message message) {
 }
 
 void KvService::read_txn_now(const CallPtr& call, const pb::TxnRequest& request) {
-  if (core_.callers.refuses(*call, request, core_.backend().engine())) return;
-  core_.answer(call, core_.model().begin_read_txn(request));
+  if (!refuses(*call, request)) answer(call, request, core_.model().begin_read_txn(request));
 }
 
 Status validate(const pb::RangeRequest& request) {

@@ -21,6 +21,15 @@ class KvService {
   void range_now(const CallPtr& call, const etcdserverpb::RangeRequest& request);
   void read_txn_now(const CallPtr& call, const etcdserverpb::TxnRequest& request);
 
+  template <class Request>
+  void answer(const CallPtr& call, const Request& request, models::etcd::Reading reading);
+  template <class Request>
+  void read_in_portions(const CallPtr& call, const Request& request);
+  template <class Request>
+  void write(CallPtr call, models::etcd::Op op, Message message, Request request);
+  [[nodiscard]] bool refuses(http::Call& call, const etcdserverpb::RangeRequest& request);
+  [[nodiscard]] bool refuses(http::Call& call, const etcdserverpb::TxnRequest& request);
+
   Core& core_;
   etcdserverpb::PutRequest put_;  // parsed into over and over, for its buffers
 };

@@ -295,11 +295,10 @@ TEST_F(LongReads, OfAnEarlierRevisionAndOfTransactions) {
             "11: etcdserver: mvcc: required revision is a future revision");
 }
 
-TEST_F(LongReads, AreRefusedBeyondSoMany) {
+TEST_F(LongReads, WaitTheirTurnHoweverMany) {
   std::vector<std::int32_t> reads;
-  for (std::size_t i = 0; i < Aside::most_waiting; ++i)
+  for (std::size_t i = 0; i < 300; ++i)
     reads.push_back(client.call("/etcdserverpb.KV/Range", all().SerializeAsString()));
-  EXPECT_EQ(failure("etcdserverpb.KV/Range", all()), "8: etcdserver: too many requests");
   EXPECT_EQ(get("k10000").count(), 1);
   EXPECT_EQ(waiting.size(), Aside::at_once);
   for (const auto id : reads) {
@@ -312,7 +311,7 @@ TEST_F(LongReads, AreRefusedBeyondSoMany) {
   EXPECT_EQ(end<pb::RangeResponse>(begin("Range", all())).count(), 1'100);
 }
 
-TEST_F(LongReads, AreNotBegunOnceTooMuchIsUnread) {
+TEST_F(LongReads, GoOutInPortionsOnceTooMuchIsUnread) {
   std::vector<std::int32_t> reads;
   for (std::size_t i = 0; i < Aside::at_once + 2; ++i)
     reads.push_back(client.call("/etcdserverpb.KV/Range", all().SerializeAsString()));
@@ -320,9 +319,11 @@ TEST_F(LongReads, AreNotBegunOnceTooMuchIsUnread) {
   client.reset(reads[Aside::at_once]);
   server.api.handler().backlog->limit = 0;
   settle();
-  work();
-  EXPECT_EQ(client.finished(reads.back()).grpc_status(), "8");
-  EXPECT_EQ(waiting.size(), 0U);
+  EXPECT_TRUE(client.until([&] {
+    work();
+    return client.response(reads.back()).closed;
+  }));
+  EXPECT_EQ(end<pb::RangeResponse>(reads.back()).kvs_size(), 1'100);
 }
 
 TEST_F(LongReads, OfAClientThatHasGoneAreDropped) {

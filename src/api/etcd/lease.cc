@@ -9,23 +9,33 @@ using models::etcd::Op;
 
 namespace {
 
+// Unanswered keep-alives of all streams. Beyond that, each stream has one at a time.
+constexpr std::size_t most_renewing = 16'384;
+
+// A client renews all its leases in one burst. It is made to wait, since a refusal would cost it leases.
 class KeepAliveStream final : public http::CallStream {
  public:
-  KeepAliveStream(Core& core, http::Call& call) : core_(core), call_(&call) {}
+  KeepAliveStream(Core& core, http::Call& call, std::size_t& renewing)
+      : core_(core), call_(&call), renewing_(renewing) {}
 
   void message(Message message) override {
     pb::LeaseKeepAliveRequest request;
     if (!parse(*call_, message, request)) return;
-    if (pending_ >= core_.settings().max_keep_alives || !call_->has_room())
-      return call_->finish(fault::too_many_requests);
     const auto who = core_.callers.of(*call_);
     if (!who) return call_->finish(who.error());
     ++pending_;
+    ++renewing_;
+    if (full()) call_->pause();
     core_.backend().propose(
         on_behalf(*who, std::move(message).tagged(static_cast<std::uint8_t>(Op::lease_keep_alive))),
-        [&core = core_, call = CallPtr(call_), id = request.id()](replica::Outcome<Bytes> outcome) {
+        [&core = core_, &renewing = renewing_, call = CallPtr(call_),
+         id = request.id()](replica::Outcome<Bytes> outcome) {
+          --renewing;
           answer(core, *call, id, outcome);
         });
+  }
+  void writable() override {
+    if (!full()) call_->resume();
   }
   void half_closed() override {
     half_closed_ = true;
@@ -50,11 +60,17 @@ class KeepAliveStream final : public http::CallStream {
     if (auto* stream = static_cast<KeepAliveStream*>(call.stream())) stream->answered();
   }
   void answered() {
-    if (--pending_ == 0 && half_closed_) call_->finish({});
+    if (--pending_ == 0 && half_closed_) return call_->finish({});
+    writable();
+  }
+  [[nodiscard]] bool full() const {
+    return !call_->has_room() || pending_ >= core_.settings().max_keep_alives ||
+           (pending_ != 0 && renewing_ >= most_renewing);
   }
 
   Core& core_;
   http::Call* call_;
+  std::size_t& renewing_;
   std::size_t pending_ = 0;
   bool half_closed_ = false;
 };
@@ -72,7 +88,7 @@ void LeaseService::add_to(Router& router) {
       });
   router.bidirectional<pb::LeaseKeepAliveRequest, pb::LeaseKeepAliveResponse>(
       "/etcdserverpb.Lease/LeaseKeepAlive",
-      [this](const CallPtr& call) { return std::make_unique<KeepAliveStream>(core_, *call); });
+      [this](const CallPtr& call) { return std::make_unique<KeepAliveStream>(core_, *call, renewing_); });
   router.unary<pb::LeaseTimeToLiveRequest, pb::LeaseTimeToLiveResponse>(
       "/etcdserverpb.Lease/LeaseTimeToLive",
       [this](CallPtr call, const Message& m) { time_to_live(std::move(call), m); });

@@ -16,6 +16,7 @@ class LeaseService {
   void time_to_live(CallPtr call, const Message& message);
 
   Core& core_;
+  std::size_t renewing_ = 0;  // keep-alives without an answer, of all streams
 };
 
 // A lease id no client has chosen: random, positive.

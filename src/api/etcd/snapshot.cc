@@ -106,9 +106,8 @@ void measure(Core& core, const CallPtr& call, const std::shared_ptr<SnapshotWrit
     if (const auto& flaw = file->flaw()) return refuse(core, *call, *flaw);
     stream.begin();
   };
-  const bool taken = core.aside().run([file] { return file->measure(measured_at_once); }, go_on,
-                                      [call] { return call->open(); });
-  if (!taken) call->finish(fault::too_many_requests);
+  core.aside().run([file] { return file->measure(measured_at_once); }, go_on,
+                   [call] { return call->open(); });
 }
 
 }  // namespace

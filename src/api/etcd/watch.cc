@@ -102,11 +102,21 @@ WatchStream::~WatchStream() {
 }
 
 void WatchStream::message(Message message) {
-  // Answers to requests wait for nobody's room, so who only asks and never reads is ended here.
-  if (call_->queued() > 4 * service_.core_.settings().max_request_bytes)
-    return call_->finish(fault::too_many_requests);
   pb::WatchRequest request;
   if (!parse(*call_, message, request)) return;
+  http::Call& call = *call_;  // outlives this stream
+  handle(request);
+  if (!call.has_room()) call.pause();  // a client that only asks has to read, too
+}
+
+// Requests come first: a stream that is always full of events must still hear a cancellation.
+void WatchStream::writable() {
+  http::Call& call = *call_;
+  call.resume();
+  if (call.open()) pump();
+}
+
+void WatchStream::handle(const pb::WatchRequest& request) {
   switch (request.request_union_case()) {
     case pb::WatchRequest::kCreateRequest: return create(request.create_request());
     case pb::WatchRequest::kCancelRequest: return cancel(request.cancel_request().watch_id());
@@ -140,8 +150,10 @@ void WatchStream::create(const pb::WatchCreateRequest& request) {
   auto& callers = service_.core_.callers;
   if (const auto why = callers.objection(*call_, range_of(spec.key, spec.range_end)))
     return refuse(as_go_prints(*why));
-  if (watchers_.size() >= service_.core_.settings().max_watchers)
+  if (watchers_.size() >= service_.core_.settings().max_watchers) {
+    call_->struck(limit::watchers);
     return refuse("etcdserver: too many watchers on one stream");
+  }
   std::int64_t id = request.watch_id();
   if (id == 0) {
     while (watchers_.contains(next_id_)) ++next_id_;

@@ -49,7 +49,7 @@ class WatchStream final : public http::CallStream {
   ~WatchStream() override;
 
   void message(Message message) override;
-  void writable() override { pump(); }
+  void writable() override;
   std::size_t pump();  // what it does is bounded; how many rows it was
   void remind();       // of progress, at every progress interval
 
@@ -69,6 +69,7 @@ class WatchStream final : public http::CallStream {
   };
   using Watchers = std::map<std::int64_t, Watcher>;
 
+  void handle(const etcdserverpb::WatchRequest& request);
   void create(const etcdserverpb::WatchCreateRequest& request);
   void judge();
   void cancel(std::int64_t id);

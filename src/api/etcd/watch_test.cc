@@ -237,19 +237,20 @@ class WatchSmallMessages : public Watch {
   WatchSmallMessages() : Watch(Settings{.max_request_bytes = 1000}) {}
 };
 
-TEST_F(WatchSmallMessages, WhoOnlyAsksAndNeverReadsIsEnded) {
+TEST_F(WatchSmallMessages, WhoOnlyAsksAndNeverReadsHasToWait) {
   Http2Client deaf(server.io, server.listener.port(), 0);  // takes not a byte
   const auto id = deaf.open_call("/etcdserverpb.Watch/Watch");
   pb::WatchRequest request;
   request.mutable_create_request()->set_key("k");
   const std::string message = request.SerializeAsString();
-  std::size_t peak = 0;
-  EXPECT_TRUE(deaf.until([&] {
-    for (int i = 0; i < 20; ++i) deaf.send_message(id, message);
-    peak = std::max(peak, server.node.model().watches().size());
-    return peak > 0 && server.node.model().watches().size() == 0;
-  }));
-  EXPECT_LE(peak, 200U);  // 4000 bytes of answers
+  for (int i = 0; i < 50'000; ++i) deaf.send_message(id, message);
+  const auto& unread = server.api.handler().backlog->bytes;
+  EXPECT_TRUE(deaf.until([&] { return unread >= 256U << 10U; }));
+  const auto watchers = server.node.model().watches().size();
+  int turns = 0;
+  deaf.until([&] { return ++turns > 100; });
+  EXPECT_EQ(server.node.model().watches().size(), watchers);
+  EXPECT_LT(unread, 257U << 10U);
 }
 
 TEST_F(WatchSmallMessages, FragmentsSplitBetweenEvents) {
