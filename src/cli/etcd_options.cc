@@ -182,8 +182,9 @@ void EtcdOptions::add_cluster_flags() {
 void EtcdOptions::add_limit_flags() {
   value("--max-request-bytes", flags.max_request_bytes, "size limit of a request (1572864)", "N");
   value("--max-txn-ops", flags.max_txn_ops, "operations of one transaction (128)", "N");
-  value("--max-concurrent-streams", flags.max_concurrent_streams, "calls in flight on a connection (4096)",
+  value("--max-concurrent-streams", flags.max_concurrent_streams, "calls in flight on a connection (any)",
         "N");
+  value("--limits", flags.limits, "further limits, such as idle_timeout=2h (Quorate's own flag)", "LIST");
   value("--grpc-keepalive-min-time", flags.grpc_keepalive_min_time,
         "minimum time between a client's pings (0s)", "TIME");
   value("--grpc-keepalive-interval", flags.grpc_keepalive_interval,

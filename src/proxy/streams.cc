@@ -15,8 +15,8 @@ class Renewals final : public http::CallStream {
   Renewals(Client& cluster, http::Call& call) : cluster_(cluster), call_(call) {}
 
   void message(Message message) override {
-    if (!call_.has_room()) return call_.finish(api::etcd::fault::too_many_requests);
     ++awaited_;
+    if (full()) call_.pause();
     cluster_.call({client::rpc::lease_keep_alive.path, std::string(message.view()), metadata_of(call_)},
                   while_open(call_, [this](std::string response) {
                     call_.send({}, Bytes::adopt(std::move(response)));
@@ -24,11 +24,13 @@ class Renewals final : public http::CallStream {
                   }));
   }
   void half_closed() override { count_down(); }
+  void writable() override {
+    if (!full()) call_.resume();
+  }
 
  private:
-  void count_down() {
-    if (--awaited_ == 0) call_.finish({});
-  }
+  void count_down() { --awaited_ == 0 ? call_.finish({}) : writable(); }
+  [[nodiscard]] bool full() const { return !call_.has_room() || awaited_ > 1'024; }
 
   Client& cluster_;
   http::Call& call_;

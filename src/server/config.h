@@ -75,12 +75,12 @@ struct Keyspace {
   // Limits on clients.
   std::uint64_t max_request_bytes = 3U << 19U;
   std::uint32_t max_txn_ops = 128;
-  std::uint32_t max_concurrent_streams = 4096;  // calls in flight on one connection
-  Duration ping_min_time{};                     // clients that ping more often are sent away; 0: never
-  Duration ping_interval = 2h;                  // a silent connection is pinged after so long; 0: never ...
-  Duration ping_timeout = 20s;                  // ... and closed when it does not answer within
-  Duration progress_interval = 10min;           // of watchers that asked for progress
-  bool gateway = true;                          // the JSON gateway
+  std::uint32_t max_concurrent_streams = UINT32_MAX;  // calls in flight on one connection
+  Duration ping_min_time{};                           // clients that ping more often are sent away; 0: never
+  Duration ping_interval = 2h;         // a silent connection is pinged after so long; 0: never ...
+  Duration ping_timeout = 20s;         // ... and closed when it does not answer within
+  Duration progress_interval = 10min;  // of watchers that asked for progress
+  bool gateway = true;                 // the JSON gateway
   std::vector<std::string> hosts;      // that a plain-text request over HTTP/1.1 may name; empty: any
   std::vector<std::string> cors;       // origins whose pages may use the gateway; "*": any
   std::optional<TokenKeys> jwt;        // of users' tokens; none: simple ones, ...
@@ -89,6 +89,7 @@ struct Keyspace {
   bool users_by_certificate = false;   // who has no token is whom its certificate names
   bool strict_reconfiguration = true;  // members may not change so that too few voters answer
   Zookeeper zookeeper;
+  std::map<std::string, std::uint64_t> limits = {};  // that were given: client_limits.h
 };
 
 struct Config {

@@ -8,6 +8,7 @@
 
 #include "api/etcd/password.h"
 #include "server/auth_token.h"
+#include "server/client_limits.h"
 #include "server/config.h"
 #include "server/section.h"
 #include "server/zoo_cfg.h"
@@ -140,13 +141,18 @@ void read_client_limits(Section& section, Keyspace& keyspace) {
   keyspace.max_request_bytes =
       section.bytes("max_request_bytes", keyspace.max_request_bytes, 1024, largest_request_bytes);
   keyspace.max_txn_ops =
-      static_cast<std::uint32_t>(section.number("max_txn_ops", keyspace.max_txn_ops, 1, 1'000'000));
+      static_cast<std::uint32_t>(section.number("max_txn_ops", keyspace.max_txn_ops, 1, INT32_MAX));
   keyspace.max_concurrent_streams = static_cast<std::uint32_t>(
       section.number("max_concurrent_streams", keyspace.max_concurrent_streams, 1, UINT32_MAX));
   keyspace.ping_min_time = section.duration("ping_min_time", keyspace.ping_min_time, 0s, 24h);
   keyspace.ping_interval = section.duration("ping_interval", keyspace.ping_interval, 0s, 1000h);
   keyspace.ping_timeout = section.duration("ping_timeout", keyspace.ping_timeout, 1s, 24h);
   keyspace.progress_interval = section.duration("progress_interval", keyspace.progress_interval, 100ms, 24h);
+  if (auto table = section.table("limits")) {
+    if (keyspace.model != "etcd")
+      section.fail(*section.find("limits"), "limits", "is for keyspaces whose model is \"etcd\"");
+    keyspace.limits = read_limits(*table);
+  }
   keyspace.gateway = section.flag("gateway", true);
   keyspace.hosts = section.texts("hosts");
   keyspace.cors = section.texts("cors");

@@ -13,6 +13,7 @@
 
 #include "api/etcd/password.h"
 #include "server/auth_token.h"
+#include "server/client_limits.h"
 #include "server/go_duration.h"
 #include "server/setting.h"
 
@@ -127,15 +128,18 @@ Or<void> set_members(const EtcdFlags& flags, Config& config) {
 }
 
 Or<void> set_compaction(const EtcdFlags& flags, Keyspace& keyspace) {
-  const std::string& text = flags.auto_compaction_retention;
+  const std::string text = flags.auto_compaction_retention.empty() ? "0" : flags.auto_compaction_retention;
+  if (flags.auto_compaction_mode.empty() && text == "0") return {};
   std::int64_t count = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), count);
   const bool number = error == std::errc() && end == text.data() + text.size() && count >= 0;
   const auto duration = parse_go_duration(text);
   if (flags.auto_compaction_mode == "revision" && number) {
     keyspace.compaction_revisions = count;
-  } else if (flags.auto_compaction_mode == "periodic" && number && count < 1'000'000) {
-    keyspace.compaction_period = std::chrono::hours(count);
+  } else if (flags.auto_compaction_mode == "revision" && duration) {
+    keyspace.compaction_revisions = *duration / 1ns;  // as etcd reads it: "5m" keeps 300 billion
+  } else if (flags.auto_compaction_mode == "periodic" && number) {
+    keyspace.compaction_period = std::chrono::hours(std::min<std::int64_t>(count, 1'000'000));
   } else if (flags.auto_compaction_mode == "periodic" && duration) {
     keyspace.compaction_period = *duration;
   } else if (flags.auto_compaction_mode != "revision" && flags.auto_compaction_mode != "periodic") {
@@ -170,9 +174,10 @@ Or<void> set_timing(const EtcdFlags& flags, Keyspace& keyspace) {
 }
 
 Or<void> set_duration(const char* flag, const std::string& text, Duration& to) {
-  const auto parsed = parse_go_duration(text);
+  const bool negative = text.starts_with('-');  // etcd takes that as it takes 0
+  const auto parsed = parse_go_duration(std::string_view(text).substr(negative ? 1 : 0));
   if (!parsed) return wrong(flag, "'" + text + "' must be a duration such as 5s, 10m or 2h");
-  to = *parsed;
+  to = negative ? Duration() : *parsed;
   return {};
 }
 
@@ -209,18 +214,15 @@ Or<void> set_users(const EtcdFlags& flags, Keyspace& keyspace) {
 }
 
 Or<void> set_limits(const EtcdFlags& flags, Keyspace& keyspace) {
-  if (flags.max_request_bytes < 1024 || flags.max_request_bytes > largest_request_bytes) {
-    return wrong("--max-request-bytes", "must be from 1024 to " + std::to_string(largest_request_bytes));
-  }
-  keyspace.max_request_bytes = flags.max_request_bytes;
-  if (flags.max_txn_ops == 0 || flags.max_txn_ops > 1'000'000) {
-    return wrong("--max-txn-ops", "must be from 1 to 1000000");
-  }
-  keyspace.max_txn_ops = static_cast<std::uint32_t>(flags.max_txn_ops);
-  if (flags.max_concurrent_streams == 0 || flags.max_concurrent_streams > UINT32_MAX) {
-    return wrong("--max-concurrent-streams", "must be from 1 to " + std::to_string(UINT32_MAX));
-  }
-  keyspace.max_concurrent_streams = static_cast<std::uint32_t>(flags.max_concurrent_streams);
+  keyspace.max_request_bytes = std::min(flags.max_request_bytes, largest_request_bytes);
+  keyspace.max_txn_ops = static_cast<std::uint32_t>(std::min<std::uint64_t>(flags.max_txn_ops, INT32_MAX));
+  if (flags.max_concurrent_streams > UINT32_MAX)
+    return wrong("--max-concurrent-streams", "must be at most " + std::to_string(UINT32_MAX));
+  if (flags.max_concurrent_streams != 0)
+    keyspace.max_concurrent_streams = static_cast<std::uint32_t>(flags.max_concurrent_streams);
+  auto limits = parse_limits(flags.limits);
+  if (!limits) return wrong("--limits", limits.error());
+  keyspace.limits = std::move(*limits);
   keyspace.gateway = flags.enable_grpc_gateway;
   keyspace.audit_at_start = flags.initial_corrupt_check;
   keyspace.strict_reconfiguration = flags.strict_reconfig_check;
@@ -239,9 +241,10 @@ Or<void> set_limits(const EtcdFlags& flags, Keyspace& keyspace) {
   for (const auto& [flag, text, to] : durations) {
     if (auto set = set_duration(flag, text, to); !set) return set;
   }
-  if (keyspace.progress_interval < 100ms) {
-    return wrong("--watch-progress-notify-interval", "must be at least 100ms");
-  }
+  // As etcd reads these.
+  if (keyspace.ping_timeout == 0s) keyspace.ping_interval = 0s;
+  if (keyspace.progress_interval == 0s) keyspace.progress_interval = Keyspace().progress_interval;
+  keyspace.progress_interval = std::max<Duration>(keyspace.progress_interval, 100ms);
   return {};
 }
 
@@ -411,9 +414,11 @@ std::expected<Config, std::string> from_etcd_flags(const EtcdFlags& flags) {
   if (!listen) return std::unexpected(listen.error());
   config.listen_peers = std::move(*listen);
   if (auto set = set_members(flags, config); !set) return std::unexpected(set.error());
-  if (flags.self_signed_cert_validity == 0 || flags.self_signed_cert_validity > 100)
-    return wrong("--self-signed-cert-validity", "must be from 1 to 100 years");
-  config.certificate_years = static_cast<int>(flags.self_signed_cert_validity);
+  if (flags.self_signed_cert_validity == 0 && (flags.client_tls.automatic || flags.peer_tls.automatic))
+    return wrong("--self-signed-cert-validity", "must be at least 1 year");
+  // A certificate writes the year with four digits.
+  config.certificate_years =
+      static_cast<int>(std::min<std::uint64_t>(flags.self_signed_cert_validity, 7'000));
   if (auto set = set_peer_tls(flags, config); !set) return std::unexpected(set.error());
   auto keyspace = keyspace_of(flags);
   if (!keyspace) return std::unexpected(keyspace.error());
@@ -421,6 +426,14 @@ std::expected<Config, std::string> from_etcd_flags(const EtcdFlags& flags) {
     config.warnings.push_back("--bcrypt-cost must be from " + std::to_string(api::etcd::least_password_cost) +
                               " to " + std::to_string(api::etcd::most_password_cost) +
                               "; passwords are hashed with " + std::to_string(keyspace->password_cost));
+  }
+  if (keyspace->compaction_revisions != 0 && parse_go_duration(flags.auto_compaction_retention)) {
+    config.warnings.push_back("--auto-compaction-retention is a duration, but the mode is revision: " +
+                              std::to_string(keyspace->compaction_revisions) + " revisions are kept");
+  }
+  if (flags.max_request_bytes > largest_request_bytes) {
+    config.warnings.push_back("--max-request-bytes counts as " + std::to_string(largest_request_bytes) +
+                              ": members can not send each other larger requests");
   }
   config.keyspaces.push_back(std::move(*keyspace));
   note_plain_text(config);

@@ -32,7 +32,8 @@ struct EtcdFlags {  // with etcd's names, defaults and units
   std::string auto_compaction_retention = "0";
   std::uint64_t max_request_bytes = 3U << 19U;
   std::uint64_t max_txn_ops = 128;
-  std::uint64_t max_concurrent_streams = 4096;
+  std::uint64_t max_concurrent_streams = UINT32_MAX;
+  std::string limits;                          // client_limits.h
   std::string grpc_keepalive_min_time = "0s";  // etcd: 5s
   std::string grpc_keepalive_interval = "2h";
   std::string grpc_keepalive_timeout = "20s";

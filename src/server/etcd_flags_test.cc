@@ -74,7 +74,7 @@ TEST(EtcdFlags, CompactionHasEtcdsUnits) {
   flags.auto_compaction_retention = "30m";
   EXPECT_EQ(from_etcd_flags(flags)->keyspaces[0].compaction_period, 30min);
   flags.auto_compaction_mode = "revision";
-  EXPECT_FALSE(from_etcd_flags(flags));
+  EXPECT_THAT(from_etcd_flags(flags)->warnings.at(0), HasSubstr("1800000000000 revisions are kept"));
   flags.auto_compaction_retention = "1000";
   EXPECT_EQ(from_etcd_flags(flags)->keyspaces[0].compaction_revisions, 1000);
 }
@@ -227,12 +227,10 @@ TEST(EtcdFlags, MistakesNameTheFlag) {
   EXPECT_THAT(error_with([](auto& f) { f.election_timeout = 50'001; }), StartsWith("--election-timeout"));
   EXPECT_THAT(error_with([](auto& f) { f.heartbeat_interval = UINT64_MAX; }),
               StartsWith("--heartbeat-interval"));
-  EXPECT_THAT(error_with([](auto& f) { f.max_request_bytes = 1U << 30U; }),
-              StartsWith("--max-request-bytes"));
-  EXPECT_THAT(error_with([](auto& f) { f.max_txn_ops = 0; }), StartsWith("--max-txn-ops"));
+  EXPECT_THAT(error_with([](auto& f) { f.limits = "calls=0"; }), StartsWith("--limits: calls: must be"));
   EXPECT_THAT(error_with([](auto& f) { f.grpc_keepalive_interval = "2"; }),
               StartsWith("--grpc-keepalive-interval: '2' must be a duration"));
-  for (const char* much : {"1000001", "9223372036854775807h", "9223372036854775807s"}) {
+  for (const char* much : {"-1", "9223372036854775807h", "9223372036854775807s"}) {
     EXPECT_THAT(error_with([&](auto& f) { f.auto_compaction_retention = much; }),
                 StartsWith("--auto-compaction-retention"));
   }

@@ -6,6 +6,7 @@
 
 #include "api/http/transport.h"
 #include "registry/registry.h"
+#include "server/client_limits.h"
 #include "server/metrics.h"
 
 namespace quorate::server {
@@ -15,7 +16,13 @@ api::etcd::Settings api_settings(const Keyspace& config, std::uint64_t answer_by
   using std::chrono::milliseconds;
   api::etcd::Settings settings;
   settings.max_request_bytes = config.max_request_bytes;
-  settings.max_unread_bytes = answer_bytes;
+  const ClientLimits limits = client_limits(config.limits, answer_bytes);
+  settings.max_unread_bytes = limits.unread_answers;
+  settings.max_sort_bytes = limits.sort_memory;
+  settings.max_watchers = limits.watchers_per_stream;
+  settings.max_arriving_bytes = limits.port.max_arriving;
+  settings.request_timeout = limits.port.body_timeout;
+  settings.max_pending_bytes = std::min<std::uint64_t>(settings.max_pending_bytes, answer_bytes / 4);
   settings.max_txn_ops = static_cast<int>(config.max_txn_ops);
   settings.progress_interval = std::chrono::duration_cast<milliseconds>(config.progress_interval);
   settings.gateway = config.gateway;
@@ -29,9 +36,9 @@ api::etcd::Settings api_settings(const Keyspace& config, std::uint64_t answer_by
   return settings;
 }
 
-http::Limits limits_of(const Keyspace& config, std::uint64_t descriptors) {
+http::Limits limits_of(const Keyspace& config, std::uint64_t answer_bytes, std::uint64_t descriptors) {
   using std::chrono::milliseconds;
-  http::Limits limits;
+  http::Limits limits = client_limits(config.limits, answer_bytes).port;
   limits.descriptors = descriptors;
   limits.shutdown_grace = milliseconds(300);
   limits.max_concurrent_streams = config.max_concurrent_streams;
@@ -56,7 +63,7 @@ EtcdKeyspace::EtcdKeyspace(const Served& served)
       keyspace_(served.keyspace),
       node_config_(served.node_config),
       config_(served.config),
-      descriptors_(served.descriptors),
+      limits_(limits_of(config_, served.answer_bytes, served.descriptors)),
       upkeep_(node_.context(), *this,
               {.keyspace = config_.name,
                .self = {.name = node_config_.name,
@@ -90,13 +97,12 @@ std::expected<void, std::string> EtcdKeyspace::listen() {
     api_->sign_tokens(std::move(*jwt));
   }
   if (auto opened = listeners_.open_tls(http::http_protocols); !opened) return opened;
-  const auto limits = limits_of(config_, descriptors_);
   for (const auto& address : config_.listen) {
-    if (auto listening = listeners_.listen(address, api_->handler(), "clients", limits); !listening)
+    if (auto listening = listeners_.listen(address, api_->handler(), "clients", limits_); !listening)
       return listening;
   }
   for (const auto& address : config_.listen_metrics) {
-    if (auto listening = listeners_.listen(address, api_->pages(), "metrics", limits); !listening)
+    if (auto listening = listeners_.listen(address, api_->pages(), "metrics", limits_); !listening)
       return listening;
   }
   return {};

@@ -80,7 +80,7 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
   runtime::Keyspace& keyspace_;
   const Config& node_config_;
   const Keyspace& config_;
-  const std::uint64_t descriptors_;  // in use by the process, when clients are turned away
+  const http::Limits limits_;
   api::etcd::Upkeep upkeep_;
   std::unique_ptr<api::etcd::EtcdApi> api_;
   Listeners listeners_;

@@ -18,7 +18,9 @@ std::unique_ptr<Service> serve_as(const Served& served) {
 constexpr DataModel all_data_models[] = {
     {"etcd",
      [](std::uint64_t answer_bytes) -> std::unique_ptr<models::Model> {
-       return models::etcd::EtcdModel::create(answer_bytes);
+       // Larger answers go out in portions.
+       return models::etcd::EtcdModel::create(
+           std::clamp<std::uint64_t>(answer_bytes / 4, 4U << 20U, 64U << 20U));
      },
      &serve_as<EtcdKeyspace>},
     {"zookeeper",

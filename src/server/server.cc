@@ -12,6 +12,7 @@
 #include "registry/registry.h"
 #include "runtime/node.h"
 #include "server/any_port.h"
+#include "server/client_limits.h"
 #include "server/descriptors.h"
 #include "server/foreign_data.h"
 #include "server/identify.h"
@@ -86,7 +87,9 @@ std::expected<runtime::KeyspaceConfig, std::string> keyspace_config(const Keyspa
       std::clamp<Duration>(4 * keyspace.heartbeat, 1s, out.replica.request_timeout / 2);
   out.settings.keep_bytes = budget.kept_log;
   out.replica.flush_after_bytes = budget.unflushed;
-  out.replica.max_pending_bytes = budget.requests;
+  // The API makes clients wait before these two refuse them.
+  out.replica.max_pending_bytes = std::max(budget.requests, 2 * keyspace.max_request_bytes);
+  out.replica.max_pending += client_limits(keyspace.limits, budget.answers).port.max_calls;
   out.storage.open_files = open_files;
   out.storage.cache_bytes = keyspace.cache_bytes != 0 ? keyspace.cache_bytes : budget.cache;
   return out;

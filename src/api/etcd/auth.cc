@@ -163,8 +163,7 @@ void AuthService::check(const CallPtr& call, Attempt attempt) {
     if (!right) return call->finish(fault::authentication_failed);
     give_token(call, attempt, revision);
   };
-  const bool taken = passwords_.run(std::move(compare), std::move(compared), [call] { return call->open(); });
-  if (!taken) call->finish(fault::too_many_requests);
+  passwords_.run(std::move(compare), std::move(compared), [call] { return call->open(); });
 }
 
 // Users may be others by now, and the password with them: then it is compared again.
@@ -211,15 +210,13 @@ bool AuthService::all_able(http::Call& call) const {
 }
 
 void AuthService::hash(const CallPtr& call, std::string password, Hashed done) {
-  const bool taken =
-      passwords_.run([password = std::move(password),
-                      cost = core_.settings().users.password_cost] { return hash_password(password, cost); },
-                     [call, done = std::move(done)](std::expected<std::string, Status> hashed) mutable {
-                       if (!hashed) return call->finish(hashed.error());
-                       if (call->open()) done(std::move(*hashed));
-                     },
-                     [call] { return call->open(); });
-  if (!taken) call->finish(fault::too_many_requests);
+  passwords_.run([password = std::move(password),
+                  cost = core_.settings().users.password_cost] { return hash_password(password, cost); },
+                 [call, done = std::move(done)](std::expected<std::string, Status> hashed) mutable {
+                   if (!hashed) return call->finish(hashed.error());
+                   if (call->open()) done(std::move(*hashed));
+                 },
+                 [call] { return call->open(); });
 }
 
 void AuthService::add_user(const CallPtr& call, const Message& message) {

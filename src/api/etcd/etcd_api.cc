@@ -57,6 +57,10 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
         timer_(io) {
     backlog->limit = settings.max_unread_bytes;
     max_message = settings.max_request_bytes + (512U << 10U);
+    max_partial = settings.max_arriving_bytes;
+    uploads.limit = max_partial / 2;
+    requests.limit = settings.max_pending_bytes;
+    request_timeout = settings.request_timeout;
     metrics_.resize(router_.endpoints().size());
     core.callers.on_change = [this] { watch_.users_changed(); };
   }

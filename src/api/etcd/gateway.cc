@@ -12,6 +12,7 @@
 #include <google/protobuf/util/json_util.h>
 
 #include "api/etcd/errors.h"
+#include "api/etcd/json_portions.h"
 #include "api/etcd/json_request.h"
 
 namespace quorate::api::etcd {
@@ -82,8 +83,6 @@ constexpr Route routes[] = {
     {"/v3/election/resign", "/v3electionpb.Election/Resign"},
 };
 
-constexpr auto whole_request_timeout = std::chrono::seconds(60);  // for a body to arrive
-
 std::string quote(std::string_view text) {
   static constexpr char hex[] = "0123456789abcdef";
   std::string out = "\"";
@@ -146,7 +145,7 @@ std::expected<std::string, Status> write_json(const Endpoint& endpoint, std::str
   return std::unexpected(Status{Code::internal, "the response can not be written as JSON"});
 }
 
-// Of a backlog, as long as it lives: JSON that waits to be read, an answer that waits to be written as JSON.
+// Of a backlog, as long as it lives: an answer that waits to be written as JSON.
 class Waiting {
  public:
   Waiting(http::Backlog& backlog, std::size_t bytes) : backlog_(backlog.shared_from_this()), bytes_(bytes) {
@@ -170,22 +169,28 @@ class JsonCall final : public http::Call {
  public:
   JsonCall(http::CallHost& host, const Endpoint& endpoint, http::Exchange& exchange, Aside& aside)
       : Call(host, endpoint.method, exchange), endpoint_(endpoint), aside_(aside) {
-    set_deadline(began_ + whole_request_timeout);
+    set_deadline(began_ + host.request_timeout);
   }
   ~JsonCall() override {
     if (counted_ != 0) host_->partial -= counted_;  // a call that has its request may outlive the host
   }
 
-  void body(std::string_view chunk) override {
-    if (!open() || (begun_ && !method().client_streams)) return;
-    const std::size_t most = method().client_streams ? most_of_a_stream : 2 * host_->max_message;
-    if (arrived_.size() + chunk.size() > most) {  // base64 and names need the room
+  // A stream is heard in small pieces, so that a pause takes effect soon.
+  std::size_t hear(std::string_view data) override {
+    if (method().client_streams) data = data.substr(0, 512);
+    take_chunk(data);
+    return data.size();
+  }
+
+  void take_chunk(std::string_view chunk) {
+    if (begun_ && !method().client_streams) return;
+    const std::size_t most = 2 * host_->max_message;  // base64 and names need the room
+    if (arrived_.size() + chunk.size() > most) {
+      struck(limit::request);
       return finish(
           {Code::resource_exhausted, "the request is larger than " + std::to_string(most) + " bytes"});
     }
-    if (host_->partial + chunk.size() > host_->max_partial) {
-      return finish({Code::resource_exhausted, "too many request bytes are arriving at once"});
-    }
+    if (host_->partial + chunk.size() > host_->max_partial) return refuse_arriving();
     arrived_.append(chunk);
     if (method().client_streams) take_messages();
     // What comes over a WebSocket has no end: its first object is the request.
@@ -201,8 +206,7 @@ class JsonCall final : public http::Call {
     count();
   }
 
-  void body_end() override {
-    if (!open()) return;
+  void hear_end() override {
     if (!method().client_streams) return take_text(arrived_.rest());
     take_messages();
     if (!open()) return;
@@ -211,7 +215,7 @@ class JsonCall final : public http::Call {
   }
 
   void send(std::string_view front, Bytes body) override {
-    if (!open() || !admits(front.size() + body.size())) return;
+    if (!open()) return;
     ++method().messages.sent;
     if (!method().server_streams && body.size() > large)
       return send_aside(std::string(front), std::move(body));
@@ -225,9 +229,21 @@ class JsonCall final : public http::Call {
     exchange_->write(Piece(Bytes::adopt("{\"result\":" + *json + "}\n")));
   }
 
+  void send_portion(Bytes portion) override {
+    if (!open()) return;
+    Piece piece(Bytes::adopt(portions_->convert(portion.view())));
+    piece.unfinished = !portions_->done();
+    exchange_->write(std::move(piece));
+  }
+
  private:
-  static constexpr std::size_t large = 32U << 10U;             // takes longer than to hand it over
-  static constexpr std::size_t most_of_a_stream = 64U << 10U;  // of requests on one stream
+  static constexpr std::size_t large = 32U << 10U;  // takes longer than to hand it over
+
+  void send_front(std::string_view front, std::size_t bytes) override {
+    portions_.emplace(*endpoint_.response->GetDescriptor(), front.size() + bytes);
+    head(200);
+    send_portion(Bytes::copy(front));
+  }
 
   void take(std::expected<http::Message, Status> message) {
     if (!message) return finish(message.error());
@@ -241,15 +257,10 @@ class JsonCall final : public http::Call {
     exchange_->clear_deadline();
     count();
     if (text.size() <= large) return take(encode_request(endpoint_, text));
-    auto& backlog = exchange_->backlog();
-    const std::size_t size = text.size();
-    const bool taken =
-        backlog.takes(size) &&
-        aside_.run([&endpoint = endpoint_, waits = Waiting(backlog, size),
-                    text = std::move(text)] { return encode_request(endpoint, text); },
-                   [call = boost::intrusive_ptr(this)](auto message) { call->take(std::move(message)); },
-                   [call = boost::intrusive_ptr(this)] { return call->open(); });
-    if (!taken) finish(fault::too_many_requests);
+    if (!hold(text.size())) return;
+    aside_.run([&endpoint = endpoint_, text = std::move(text)] { return encode_request(endpoint, text); },
+               [call = boost::intrusive_ptr(this)](auto message) { call->take(std::move(message)); },
+               [call = boost::intrusive_ptr(this)] { return call->open(); });
   }
 
   // Those that are whole, of a stream of them.
@@ -279,17 +290,16 @@ class JsonCall final : public http::Call {
 
   void send_aside(std::string front, Bytes body) {
     Waiting waits(exchange_->backlog(), body.size());
-    writing_ = aside_.run([&endpoint = endpoint_, front = std::move(front),
-                           body = std::move(body)] { return write_json(endpoint, front, body); },
-                          [call = boost::intrusive_ptr(this),
-                           waits = std::move(waits)](std::expected<std::string, Status> json) {
-                            if (!call->exchange_) return;
-                            if (!json)
-                              return call->whole(http_status(json.error().code), error_body(json.error()));
-                            call->whole(200, std::move(*json));
-                          },
-                          [call = boost::intrusive_ptr(this)] { return call->exchange_ != nullptr; });
-    if (!writing_) finish(fault::too_many_requests);
+    writing_ = true;
+    aside_.run([&endpoint = endpoint_, front = std::move(front),
+                body = std::move(body)] { return write_json(endpoint, front, body); },
+               [call = boost::intrusive_ptr(this),
+                waits = std::move(waits)](std::expected<std::string, Status> json) {
+                 if (!call->exchange_) return;
+                 if (!json) return call->whole(http_status(json.error().code), error_body(json.error()));
+                 call->whole(200, std::move(*json));
+               },
+               [call = boost::intrusive_ptr(this)] { return call->exchange_ != nullptr; });
   }
 
   void head(int status) {
@@ -306,6 +316,7 @@ class JsonCall final : public http::Call {
   }
 
   void end(const Status& status) override {
+    if (portions_) return status.ok() ? exchange_->finish() : exchange_->abort();
     if (status.ok() && writing_) return;  // the answer follows
     if (status.ok() && !method().server_streams) return whole(200, std::move(answer_));
     if (exchange_->responded() || status.ok()) {
@@ -322,6 +333,7 @@ class JsonCall final : public http::Call {
   std::size_t counted_ = 0;  // of it, in host_->partial
   bool begun_ = false;       // its request is there, or the stream of them
   std::string answer_;
+  std::optional<JsonPortions> portions_;
   bool writing_ = false;  // aside
 };
 

@@ -389,13 +389,12 @@ TEST_F(LargeJson, OfAClientThatHasGoneIsDropped) {
   EXPECT_EQ(get("bar").count(), 0);
 }
 
-TEST_F(LargeJson, OfAStreamsRequestsIsRefused) {
+TEST_F(LargeJson, OfAStreamsRequestsIsServed) {
   RawClient raw(server.io, server.listener.port());
   std::string many;
-  while (many.size() < 70'000) many += R"({"create_request":{"key":"Zm9v"}})";
+  for (int i = 0; i < 3'000; ++i) many += R"({"create_request":{"key":"Zm9v"}})";
   raw.write(post("/v3/watch", many));
-  EXPECT_TRUE(raw.until_received("larger than 65536 bytes"));
-  EXPECT_THAT(raw.received(), HasSubstr("HTTP/1.1 429 "));
+  EXPECT_TRUE(raw.until_received(R"("watch_id":"2999")"));
 }
 
 }  // namespace

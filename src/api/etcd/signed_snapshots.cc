@@ -89,8 +89,8 @@ void SignedSnapshots::work(const std::shared_ptr<Kept>& kept) {
     core_.backend().damaged(*kept->file->flaw());
     kept->call->finish({Code::unavailable, "quorate: the state of this member is damaged"});
   };
-  kept->busy = core_.aside().run([kept] { return kept->advance(); }, go_on);
-  if (!kept->busy) kept->call->finish(fault::too_many_requests);
+  kept->busy = true;
+  core_.aside().run([kept] { return kept->advance(); }, go_on);
 }
 
 void SignedSnapshots::reply(const std::shared_ptr<Kept>& kept) {

@@ -95,12 +95,14 @@ void Listener::adopt(Tcp::socket socket) {
       static_cast<std::uint64_t>(socket.native_handle()) >= hub_.limits.descriptors;
   if (out_of_descriptors || connections_.size() >= hub_.limits.max_connections) {
     ++refused_;
-    return complain("clients are turned away: " +
-                    (out_of_descriptors
-                         ? std::to_string(hub_.limits.descriptors) +
-                               " file descriptors are in use, the rest is for the log, the state and the "
-                               "other members; allow more open files (ulimit -n, LimitNOFILE=)"
-                         : std::to_string(connections_.size()) + " are connected, and no more are served"));
+    return complain(
+        "clients are turned away: " +
+        (out_of_descriptors
+             ? std::to_string(hub_.limits.descriptors) +
+                   " file descriptors are in use, the rest is for the log, the state and the "
+                   "other members; allow more open files (ulimit -n, LimitNOFILE=)"
+             : std::to_string(connections_.size()) + " are connected, and no more are served" +
+                   (hub_.limits.configurable ? "; the setting is keyspace.limits.connections" : "")));
   }
   ++accepted_;
   set_options(socket);

@@ -44,6 +44,7 @@ class WebSocketExchange final : public SerialExchange {
   const WebSocketRequest& request_;
   std::deque<std::size_t> frames_;  // how long those in the queue are
   std::size_t sent_ = 0;            // of the first
+  bool within_message_ = false;
 };
 
 class WebSocketSession final : public Session {
@@ -160,7 +161,10 @@ void WebSocketExchange::write(Piece piece) {
   Bytes body = piece.body();
   if (body.view().ends_with('\n')) body = body.slice(0, body.size() - 1);  // lines elsewhere, messages here
   if (front.size() + body.size() == 0) return;
-  const std::string head = websocket::frame_head(Opcode::text, front.size() + body.size());
+  const Opcode opcode =
+      std::exchange(within_message_, piece.unfinished) ? Opcode::continuation : Opcode::text;
+  std::string head = websocket::frame_head(opcode, front.size() + body.size());
+  if (piece.unfinished) head[0] = static_cast<char>(opcode);  // without FIN (§5.4)
   output_.put(head);
   output_.put(front);
   output_.put(body);

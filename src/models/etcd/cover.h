@@ -50,6 +50,11 @@ class Cover {
     --it;
     return !it->second || key < *it->second ? &it->second : nullptr;
   }
+  // Where the next interval begins; nothing if none does.
+  [[nodiscard]] End begin_behind(std::string_view key) const {
+    const auto it = parts_.upper_bound(key);
+    return it == parts_.end() ? End() : End(it->first);
+  }
   [[nodiscard]] bool contains(std::string_view key) const { return end_behind(key) != nullptr; }
   // Every key there is or could be from `key` to `range_end`, as requests name them. Intervals that touch are
   // one, so one has all of it or there is a gap.

@@ -156,7 +156,8 @@ void Implementation::sweep() {
 
 Bytes Implementation::result(Error error) {
   if (state_.revision != before_.revision && state_.revision % revisions_per_sweep == 0) sweep();
-  if (error != Error::none) body_.clear();
+  // A result within a signed batch may become part of the state, so it stays as 0.2 has it.
+  if (error != Error::none && (error != Error::too_large || batch_)) body_.clear();
   return codec::encode(Result{error, state_.revision, Bytes::adopt(std::exchange(body_, {}))});
 }
 

@@ -115,7 +115,8 @@ enum class Error : std::uint8_t {
 };
 
 // `body` is the response's protobuf encoding without its header (field 1 of every response): the API writes
-// the header in front of it, with `revision` in it.
+// the header in front of it, with `revision` in it. A command that is too_large and has a body was carried
+// out: the body lacks records, which portions.h reads from history.
 struct Result {
   Error error = Error::none;
   std::int64_t revision = 0;  // of the store after the command (reads: at the time of reading)

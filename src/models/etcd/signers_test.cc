@@ -62,6 +62,16 @@ TEST_F(SignedClients, ARepeatedBatchGetsItsFirstReceiptAfterARestart) {
   EXPECT_EQ(store.model().revision(), 4);
 }
 
+// A receipt is part of the state, so it must be what members of 0.2 store.
+TEST_F(SignedClients, AResultThatIsTooLargeHasNoBody) {
+  store.put("big", std::string(1U << 20U, 'x'));
+  pb::TxnRequest request;
+  for (int i = 0; i < 70; ++i) request.add_success()->mutable_request_range()->set_key("big");
+  EXPECT_FALSE(store.apply(Op::txn, request).body.empty());
+  EXPECT_EQ(run(ann, encoded(Op::txn, request)), Error::too_large);
+  EXPECT_TRUE(codec::decode<Result>(last.results.at(0)).value().body.empty());
+}
+
 TEST_F(SignedClients, AnAlteredBatchChangesNothing) {
   const Bytes genuine = batch(ann, {put("a")});
   const Bytes before = store.model().digest();

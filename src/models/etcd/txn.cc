@@ -272,7 +272,7 @@ class Execution {
       error_ = error == Error::too_large ? Error::none : error;
       if (error != Error::too_large) return;
       txn_.unanswerable_ = true;
-      body_.clear();
+      if (read_) body_.clear();
     }
     void answer(std::uint32_t field) {
       wire::append_message(response_, field, with_header(txn_.revision(), body_));

@@ -88,11 +88,11 @@ bool RangeDeletion::go_on(Pace& pace) {
     if (!doomed.empty()) range_.begin = doomed.back().first;
     return false;
   }
+  wire::append_int(body_, 2, deleted_);
   if (effort_.spent()) {
     error_ = Error::too_large;
     return true;
   }
-  wire::append_int(body_, 2, deleted_);
   body_.append(previous_);
   return true;
 }

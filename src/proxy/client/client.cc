@@ -111,8 +111,7 @@ void Client::with_hashed_password(Op op, const Request& request, const Decided& 
     change.set_hashedpassword(*hashed);
     order(op, change.SerializeAsString(), metadata, done);
   };
-  if (!aside_->run(std::move(hash), std::move(go_on)))
-    done(std::unexpected(api::etcd::fault::too_many_requests));
+  aside_->run(std::move(hash), std::move(go_on));
 }
 
 void Client::route(const Request& request, const Decided& done) {

@@ -174,8 +174,12 @@ void Session::hand_out(const Receipt& receipt) {
       again.push_back(std::move(pending));
       continue;
     }
-    pending.done(
-        verdict_of({0, api::etcd::status_of(result.error), cluster_, result.revision, result.body.str()}));
+    auto status = api::etcd::status_of(result.error);
+    if (result.error == Error::too_large) {  // a receipt does not tell whether it was carried out
+      status = {Code::unknown,
+                "quorate: the answer is too large for a signed request; a write may have been carried out"};
+    }
+    pending.done(verdict_of({0, std::move(status), cluster_, result.revision, result.body.str()}));
   }
   end_batch(std::move(again));
 }

@@ -193,7 +193,9 @@ class EtcdReplay {
     const Error error = result ? result->error : Error::malformed;
     if (error == Error::none || etcd_refuses_too(error)) return {};
     if (error == Error::duplicate_key) return std::unexpected("deletes and puts one key in one transaction");
-    if (error == Error::too_large) return std::unexpected("reads more than one request may read here");
+    if (error == Error::too_large && !result->body.empty())
+      return {};  // carried out; nobody needs its answer
+    if (error == Error::too_large) return std::unexpected("compares more keys than one request may here");
     return std::unexpected("is a request that etcd took, and that is invalid here");
   }
 
