@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "api/etcd/core.h"
+#include "api/etcd/metadata.h"
 #include "api/etcd/router.h"
 #include "proxy/client/client.h"
 
@@ -21,7 +22,7 @@ void add_streams(Router& router, Client& cluster);  // keep-alives, ranges, snap
 // The headers of a call that the nodes need.
 [[nodiscard]] inline Metadata metadata_of(const http::Call& call) {
   Metadata metadata = with_token(std::string(api::etcd::token_of(call)));
-  if (call.header("hasleader") == "true") metadata.emplace_back("hasleader", "true");
+  if (api::etcd::requires_leader(call)) metadata.emplace_back("hasleader", "true");
   return metadata;
 }
 

@@ -52,10 +52,11 @@ class Member:
     def log(self) -> str:
         return self.data.with_suffix('.log').read_text(errors='replace')
 
-    def stream(self, path: str, request: Json, token: str | None = None) -> Iterator[Json]:
+    def stream(self, path: str, request: Json | list[Json], token: str | None = None) -> Iterator[Json]:
         token = self.token if token is None else token
         with contextlib.closing(http.client.HTTPConnection(self.client, timeout=30)) as connection:
-            connection.request('POST', '/v3/' + path, json.dumps(request), {'Authorization': token} if token else {})
+            body = ''.join(map(json.dumps, request if isinstance(request, list) else [request]))
+            connection.request('POST', '/v3/' + path, body, {'Authorization': token} if token else {})
             yield from map(json.loads, connection.getresponse())
 
     def post(self, path: str, request: Json, token: str | None = None) -> Json:

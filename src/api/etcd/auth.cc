@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/etcd/choices.h"
 #include "api/etcd/downgrade.h"
 #include "api/etcd/password.h"
 #include "core/codec.h"
@@ -51,6 +52,7 @@ void AuthService::change(Router& router, std::string_view name, Op op) {
   router.unary<Request, Response>(path_of(name), [this, op](CallPtr call, Message message) {
     Request request;
     if (!parse(*call, message, request) || (op == Op::role_add && !all_able(*call))) return;
+    if (Status bad = check_choices(op, message.view()); !bad.ok()) return call->finish(std::move(bad));
     core_.propose(std::move(call), op, std::move(message));
   });
 }
@@ -210,40 +212,34 @@ bool AuthService::all_able(http::Call& call) const {
   return able.has_value();
 }
 
-void AuthService::hash(const CallPtr& call, std::string password, Hashed done) {
-  const bool taken =
-      passwords_.run([password = std::move(password),
-                      cost = core_.settings().users.password_cost] { return hash_password(password, cost); },
-                     [call, done = std::move(done)](std::expected<std::string, Status> hashed) mutable {
-                       if (!hashed) return call->finish(hashed.error());
-                       if (call->open()) done(std::move(*hashed));
-                     },
-                     [call] { return call->open(); });
-  if (!taken) call->finish(fault::too_many_requests);
+template <class Request>
+void AuthService::propose_hashed(const CallPtr& call, Op op, Request request) {
+  auto hash = [purpose = op == Op::user_add ? PasswordFor::new_user : PasswordFor::change,
+               password = std::exchange(*request.mutable_password(), {}), hashed = request.hashedpassword(),
+               cost = core_.settings().users.password_cost] {
+    return hash_to_keep(purpose, password, hashed, cost);
+  };
+  auto go_on = [this, call, op, request](std::expected<std::string, Status> kept) mutable {
+    if (!kept) return call->finish(kept.error());
+    request.set_hashedpassword(std::move(*kept));
+    if (call->open()) core_.propose(call, op, Message::copy(request.SerializeAsString()));
+  };
+  if (!passwords_.run(std::move(hash), std::move(go_on), [call] { return call->open(); }))
+    call->finish(fault::too_many_requests);
 }
 
 void AuthService::add_user(const CallPtr& call, const Message& message) {
   pb::AuthUserAddRequest request;
   if (!parse(*call, message, request) || !all_able(*call)) return;
-  const std::string password = request.password();
+  if (!request.options().no_password()) return propose_hashed(call, Op::user_add, std::move(request));
   request.clear_password();
-  auto add = [this, call, request](std::string hashed) mutable {
-    request.set_hashedpassword(std::move(hashed));
-    core_.propose(call, Op::user_add, Message::copy(request.SerializeAsString()));
-  };
-  if (request.options().no_password()) return add("");
-  hash(call, password, add);
+  request.clear_hashedpassword();
+  core_.propose(call, Op::user_add, Message::copy(request.SerializeAsString()));
 }
 
 void AuthService::change_password(const CallPtr& call, const Message& message) {
   pb::AuthUserChangePasswordRequest request;
-  if (!parse(*call, message, request)) return;
-  const std::string password = request.password();
-  request.clear_password();
-  hash(call, password, [this, call, request](std::string hashed) mutable {
-    request.set_hashedpassword(std::move(hashed));
-    core_.propose(call, Op::user_change_password, Message::copy(request.SerializeAsString()));
-  });
+  if (parse(*call, message, request)) propose_hashed(call, Op::user_change_password, std::move(request));
 }
 
 }  // namespace quorate::api::etcd

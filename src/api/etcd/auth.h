@@ -16,7 +16,6 @@ class AuthService {
     std::string user;
     std::string password;
   };
-  using Hashed = std::move_only_function<void(std::string)>;
 
   void add_changes(Router& router);
   void add_reads(Router& router);
@@ -29,7 +28,8 @@ class AuthService {
   void answer_token(http::Call& call, const std::string& token);
   void add_user(const CallPtr& call, const Message& message);
   void change_password(const CallPtr& call, const Message& message);
-  void hash(const CallPtr& call, std::string password, Hashed done);
+  template <class Request>
+  void propose_hashed(const CallPtr& call, models::etcd::Op op, Request request);
   void get_user(const CallPtr& call, const std::string& name);
   void get_role(const CallPtr& call, const std::string& name);
   [[nodiscard]] bool all_able(http::Call& call) const;

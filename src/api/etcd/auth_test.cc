@@ -138,6 +138,32 @@ TEST_F(AuthApi, TokensTellWhoCalls) {
   EXPECT_EQ(put_as(root, "c"), "0: ") << "a token that nobody asks for";
 }
 
+TEST_F(AuthApi, AnUnknownPermissionIsRefused) {
+  begin();
+  pb::AuthRoleGrantPermissionRequest request;
+  request.set_name("b");
+  request.mutable_perm()->set_key("secret");
+  request.mutable_perm()->set_permtype(static_cast<authpb::Permission::Type>(3));
+  EXPECT_EQ(failure("etcdserverpb.Auth/RoleGrantPermission", request, root),
+            "3: quorate: 3 is not a known permType");
+  EXPECT_EQ(put_as(log_in("bob"), "secret"), "7: etcdserver: permission denied");
+}
+
+TEST_F(AuthApi, AHashThatFitsNoPasswordIsRefused) {
+  begin();
+  pb::AuthUserChangePasswordRequest change;
+  change.set_name("bob");
+  // Not in base64; the base64 of "text"; that of a hash with the cost 31.
+  for (const char* hash :
+       {"$2a$10$XajjQvNhvvRt5GSeFk1xFeyqRrsxkhBkUiQeg0dt.wU1qD4aFDcga",
+        "dGV4dA==", "JDJhJDMxJFhhampRdk5odnZSdDVHU2VGazF4RmV5cVJyc3hraEJrVWlRZWcwZHQud1UxcUQ0YUZEY2dh"}) {
+    change.set_hashedpassword(hash);
+    EXPECT_THAT(failure("etcdserverpb.Auth/UserChangePassword", change, root),
+                HasSubstr("3: quorate: hashedPassword must be"));
+  }
+  EXPECT_EQ(authenticate("bob", "bob's"), "0: ");
+}
+
 TEST_F(AuthApi, UsersAndRolesCanBeSeen) {
   begin();
   pb::AuthUserGetRequest user;

@@ -1,16 +1,10 @@
 #include "api/etcd/callers.h"
 
+#include "api/etcd/metadata.h"
 #include "api/etcd/needs.h"
 #include "api/http/grpc.h"
 
 namespace quorate::api::etcd {
-
-std::string_view token_of(const http::Call& call) {
-  for (const std::string_view name : {"token", "authorization", "grpc-metadata-token"}) {
-    if (const auto token = call.header(name); !token.empty()) return token;
-  }
-  return {};
-}
 
 Callers::Callers(Backend& backend, UserSettings settings)
     : backend_(backend), settings_(std::move(settings)), tokens_(nullptr, settings_.token_ttl) {
@@ -24,8 +18,10 @@ std::expected<Callers::Caller, Status> Callers::of(const http::Call& call) {
     if (owner == nullptr) return std::unexpected(fault::invalid_auth_token);
     return Caller{owner->user, owner->revision != 0 ? owner->revision : users().revision()};
   }
-  // A browser shows its certificate for any page that asks, and no page can ask for gRPC.
-  if (settings_.by_certificate && http::grpc::is_grpc(call.header("content-type")))
+  // A browser shows its certificate for any page that asks, and no page can ask for gRPC. A gateway in
+  // front of this node shows its own for any client, and says that it is a gateway.
+  if (settings_.by_certificate && http::grpc::is_grpc(call.header("content-type")) &&
+      call.header("grpcgateway-accept").empty())
     return Caller{call.certificate_name(), users().revision()};
   return Caller{};
 }

@@ -1,5 +1,5 @@
-// Who calls, and whether they may: by the token that a call brings (gRPC: "token", the JSON gateway:
-// "Authorization"), or by the name of the client's certificate.
+// Who calls, and whether they may: by the token that a call brings, or by the name of the client's
+// certificate.
 #pragma once
 
 #include <expected>
@@ -21,8 +21,6 @@ struct UserSettings {
   int password_cost = usual_password_cost;
   bool by_certificate = false;  // without a token, its common name is the user's
 };
-
-[[nodiscard]] std::string_view token_of(const http::Call& call);  // empty: none
 
 class Callers final : private models::etcd::UsersObserver {
  public:

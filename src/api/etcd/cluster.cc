@@ -25,7 +25,8 @@ bool valid_url(std::string_view url) {
     if (!url.starts_with(scheme)) continue;
     const auto host = url.substr(scheme.size());
     const auto colon = host.rfind(':');
-    if (colon == std::string_view::npos || colon == 0 || colon + 1 == host.size()) return false;
+    if (colon == std::string_view::npos || colon == 0 || colon + 1 == host.size() || host.contains('/'))
+      return false;
     const auto port = host.substr(colon + 1);
     return port.size() <= 5 && std::ranges::all_of(port, [](char c) { return c >= '0' && c <= '9'; });
   }

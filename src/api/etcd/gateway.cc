@@ -13,6 +13,7 @@
 
 #include "api/etcd/errors.h"
 #include "api/etcd/json_request.h"
+#include "api/http/grpc.h"
 
 namespace quorate::api::etcd {
 
@@ -169,8 +170,15 @@ class Waiting {
 class JsonCall final : public http::Call {
  public:
   JsonCall(http::CallHost& host, const Endpoint& endpoint, http::Exchange& exchange, Aside& aside)
-      : Call(host, endpoint.method, exchange), endpoint_(endpoint), aside_(aside) {
-    set_deadline(began_ + whole_request_timeout);
+      : Call(host, endpoint.method, exchange), endpoint_(endpoint), aside_(aside) {}
+
+  void open_call() {
+    if (const auto text = header("grpc-timeout"); !text.empty()) {
+      const auto timeout = http::grpc::parse_timeout(text);
+      if (!timeout) return finish({Code::invalid_argument, "malformed Grpc-Timeout: write it as 5S or 500m"});
+      if (timeout->count() != 0) deadline_ = began_ + *timeout;
+    }
+    set_deadline(std::min(deadline_, began_ + whole_request_timeout));
   }
   ~JsonCall() override {
     if (counted_ != 0) host_->partial -= counted_;  // a call that has its request may outlive the host
@@ -238,7 +246,7 @@ class JsonCall final : public http::Call {
 
   void take_text(std::string text) {
     begun_ = true;
-    exchange_->clear_deadline();
+    set_deadline(deadline_);
     count();
     if (text.size() <= large) return take(encode_request(endpoint_, text));
     auto& backlog = exchange_->backlog();
@@ -257,7 +265,7 @@ class JsonCall final : public http::Call {
     const http::CallPtr keep(this);
     if (!begun_) {
       begun_ = true;
-      exchange_->clear_deadline();
+      set_deadline(deadline_);
       if (!begin_stream()) return;
     }
     while (const auto object = arrived_.next()) {
@@ -318,6 +326,7 @@ class JsonCall final : public http::Call {
 
   const Endpoint& endpoint_;
   Aside& aside_;
+  http::Clock::time_point deadline_ = http::Clock::time_point::max();  // the client's
   Objects arrived_;
   std::size_t counted_ = 0;  // of it, in host_->partial
   bool begun_ = false;       // its request is there, or the stream of them
@@ -367,7 +376,9 @@ const Endpoint* Gateway::find(std::string_view path) const {
 }
 
 void Gateway::serve(http::Exchange& exchange, http::CallHost& host, const Endpoint& endpoint) {
-  exchange.accept(new JsonCall(host, endpoint, exchange, *aside_));
+  const boost::intrusive_ptr<JsonCall> call(new JsonCall(host, endpoint, exchange, *aside_));
+  exchange.accept(call);
+  call->open_call();
 }
 
 }  // namespace quorate::api::etcd

@@ -1,5 +1,6 @@
 #include "api/etcd/jwt.h"
 
+#include <algorithm>
 #include <array>
 #include <fstream>
 #include <iterator>
@@ -183,6 +184,17 @@ class KeyJwt final : public Jwt {
   bool may_sign_;
 };
 
+constexpr std::int64_t last_moment = std::int64_t{1} << 40U;  // far away, but safe to count in milliseconds
+
+// A claim in seconds since 1970, which may have a fraction. Nothing if it is not a number.
+std::optional<std::int64_t> moment(const boost::json::object& claims, std::string_view name,
+                                   std::int64_t if_absent) {
+  const auto* claim = claims.if_contains(name);
+  if (claim == nullptr) return if_absent;
+  if (!claim->is_number()) return std::nullopt;
+  return static_cast<std::int64_t>(std::clamp<double>(claim->to_number<double>(), 0, last_moment));
+}
+
 bool fits(const SignMethod& method, const EVP_PKEY* key) {
   if (EVP_PKEY_base_id(key) != method.key) return false;
   return method.half == 0 || (static_cast<std::size_t>(EVP_PKEY_bits(key)) + 7) / 8 == method.half;
@@ -260,15 +272,18 @@ std::optional<Jwt::Claims> Jwt::verify(std::string_view token) const {
   const auto* method = about.as_object().if_contains("alg");
   const auto* user = said.as_object().if_contains("username");
   const auto* revision = said.as_object().if_contains("revision");
-  const auto* expires = said.as_object().if_contains("exp");
   if (method == nullptr || *method != boost::json::value(method_) || user == nullptr || !user->is_string() ||
-      revision == nullptr || !revision->is_number() || expires == nullptr || !expires->is_number())
+      revision == nullptr || !revision->is_number())
     return std::nullopt;
+  // "crit" names extensions that must not be passed over (RFC 7515 §4.1.11), and none is known here.
+  if (about.as_object().contains("crit")) return std::nullopt;
   boost::system::error_code inexact;
   const auto number = revision->to_number<std::uint64_t>(inexact);
-  const auto end = inexact ? 0 : expires->to_number<std::int64_t>(inexact);
-  if (inexact) return std::nullopt;
-  return Claims{std::string(user->as_string()), number, end};
+  const auto end = moment(said.as_object(), "exp", last_moment);
+  const auto begin = moment(said.as_object(), "nbf", 0);
+  const auto issued = moment(said.as_object(), "iat", 0);
+  if (inexact || !end || !begin || !issued) return std::nullopt;
+  return Claims{std::string(user->as_string()), number, *end, std::max(*begin, *issued)};
 }
 
 }  // namespace quorate::api::etcd

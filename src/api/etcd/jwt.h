@@ -24,6 +24,7 @@ class Jwt {
     std::string user;
     std::uint64_t revision = 0;
     std::int64_t expires = 0;  // seconds since 1970
+    std::int64_t begins = 0;   // likewise: the later of "nbf" and "iat". Only other issuers set those
   };
 
   static std::expected<std::shared_ptr<const Jwt>, std::string> open(const Options& options);

@@ -1,5 +1,6 @@
 #include "api/etcd/maintenance.h"
 
+#include "api/etcd/choices.h"
 #include "api/etcd/downgrade.h"
 #include "api/etcd/snapshot.h"
 #include "models/etcd/downgrade.h"
@@ -27,7 +28,10 @@ void MaintenanceService::add_to(Router& router) {
   router.unary<pb::AlarmRequest, pb::AlarmResponse>(
       "/etcdserverpb.Maintenance/Alarm", [this](CallPtr call, Message m) {
         pb::AlarmRequest request;
-        if (parse(*call, m, request)) core_.propose(std::move(call), models::etcd::Op::alarm, std::move(m));
+        if (!parse(*call, m, request)) return;
+        if (Status bad = check_choices(models::etcd::Op::alarm, m.view()); !bad.ok())
+          return call->finish(std::move(bad));
+        core_.propose(std::move(call), models::etcd::Op::alarm, std::move(m));
       });
   router.unary<pb::DefragmentRequest, pb::DefragmentResponse>(
       "/etcdserverpb.Maintenance/Defragment", [this](CallPtr call, const Message&) {

@@ -9,6 +9,8 @@
 #include <openssl/crypto.h>
 #include <openssl/rand.h>
 
+#include "api/etcd/json_request.h"
+
 namespace quorate::api::etcd {
 
 namespace {
@@ -33,6 +35,13 @@ std::string new_setting(int cost) {
   return made == nullptr ? "" : made;
 }
 
+bool is_usable_hash(const std::string& hash) {
+  int cost = 0;  // "$2b$10$..."
+  return hash.starts_with("$2") && hash.size() == 60 && hash[3] == '$' && hash[6] == '$' &&
+         std::from_chars(hash.data() + 4, hash.data() + 6, cost).ec == std::errc() &&
+         cost >= least_password_cost && cost <= most_password_cost;
+}
+
 }  // namespace
 
 std::expected<std::string, http::Status> hash_password(const std::string& password, int cost) {
@@ -48,11 +57,20 @@ std::expected<std::string, http::Status> hash_password(const std::string& passwo
   return hash;
 }
 
+std::expected<std::string, http::Status> hash_to_keep(PasswordFor purpose, const std::string& password,
+                                                      const std::string& hashed, int cost) {
+  if (!password.empty()) return hash_password(password, cost);
+  if (hashed.empty()) return purpose == PasswordFor::new_user ? hash_password("", cost) : std::string();
+  std::string hash;
+  if (decode_base64(hashed, hash) && is_usable_hash(hash)) return hash;
+  return std::unexpected(
+      http::Status{http::Code::invalid_argument,
+                   "quorate: hashedPassword must be the base64 of a bcrypt hash with a cost from " +
+                       std::to_string(least_password_cost) + " to " + std::to_string(most_password_cost)});
+}
+
 bool is_password(const std::string& password, const std::string& hash) {
-  int cost = 0;  // "$2b$10$..."
-  const bool known = hash.starts_with("$2") && hash.size() == 60 && hash[3] == '$' && hash[6] == '$' &&
-                     std::from_chars(hash.data() + 4, hash.data() + 6, cost).ec == std::errc();
-  if (!known || cost > most_password_cost || password.find('\0') != password.npos) return false;
+  if (!is_usable_hash(hash) || password.find('\0') != password.npos) return false;
   const std::string found = crypted(password, hash);
   return found.size() == hash.size() && CRYPTO_memcmp(found.data(), hash.data(), hash.size()) == 0;
 }

@@ -1,5 +1,6 @@
 #include "api/etcd/signed.h"
 
+#include "api/etcd/choices.h"
 #include "api/etcd/downgrade.h"
 #include "api/etcd/kv.h"
 #include "api/proto/signed.pb.h"
@@ -22,6 +23,8 @@ std::expected<std::size_t, Status> growth_of(const models::etcd::Batch& batch, c
     if (command.empty()) continue;
     if (command.size() - 1 > limits.max_request_bytes) return std::unexpected(fault::request_too_large);
     const auto op = static_cast<Op>(command.view().front());
+    if (Status bad = check_choices(op, command.view().substr(1)); !bad.ok())
+      return std::unexpected(std::move(bad));
     etcdserverpb::TxnRequest txn;
     if (op == Op::txn && txn.ParseFromArray(command.data() + 1, static_cast<int>(command.size() - 1))) {
       if (Status bad = validate(txn, limits.max_txn_ops); !bad.ok()) return std::unexpected(std::move(bad));

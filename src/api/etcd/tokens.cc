@@ -14,7 +14,7 @@ const Tokens::Owner* Tokens::find(std::string_view token) {
   if (at == known_.end()) return take_up(token, now);
   if (at->second.until <= now) {
     known_.erase(at);
-    return nullptr;
+    return take_up(token, now);  // a JWT may live longer than it is remembered
   }
   if (!jwt_) at->second.until = now + ttl_;
   return &at->second;
@@ -24,8 +24,9 @@ const Tokens::Owner* Tokens::take_up(std::string_view token, Clock::time_point n
   Owner owner;
   if (jwt_) {  // checked once: a signature takes longer than a put
     const auto claims = jwt_->verify(token);
-    if (!claims) return nullptr;
-    const auto left = std::chrono::seconds(claims->expires) - std::chrono::milliseconds(wall_clock());
+    const std::chrono::milliseconds present(wall_clock());
+    if (!claims || std::chrono::seconds(claims->begins) > present) return nullptr;
+    const auto left = std::chrono::seconds(claims->expires) - present;
     owner = {claims->user, std::max<std::uint64_t>(claims->revision, 1),
              now + std::min<std::chrono::milliseconds>(left, std::chrono::hours(24))};
   } else {

@@ -58,7 +58,12 @@ class WebSocketSession final : public Session {
     out_ =
         "HTTP/1.1 101 Switching Protocols\r\nupgrade: websocket\r\nconnection: upgrade\r\n"
         "sec-websocket-accept: " +
-        websocket::accept_key({key.data(), key.size()}) + "\r\n\r\n";
+        websocket::accept_key({key.data(), key.size()}) + "\r\n";
+    // A browser drops the connection unless one of the protocols that it offers is chosen. The other one is a
+    // token.
+    if (request_[boost::beast::http::field::sec_websocket_protocol].starts_with("Bearer"))
+      out_ += "sec-websocket-protocol: Bearer\r\n";
+    out_ += "\r\n";
     exchange_ = std::make_unique<WebSocketExchange>(request_, hub, connection);
     hub_.handler->handle(*exchange_);
     connection_.flush_soon();

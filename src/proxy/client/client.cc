@@ -103,8 +103,10 @@ template <class Change>
 void Client::with_hashed_password(Op op, const Request& request, const Decided& done) {
   auto change = parsed<Change>(request.message);
   if (!change) return done(std::unexpected(change.error()));
-  auto hash = [password = std::exchange(*change->mutable_password(), {})] {
-    return api::etcd::hash_password(password, api::etcd::usual_password_cost);
+  using api::etcd::PasswordFor;
+  auto hash = [purpose = op == Op::user_add ? PasswordFor::new_user : PasswordFor::change,
+               password = std::exchange(*change->mutable_password(), {}), hashed = change->hashedpassword()] {
+    return api::etcd::hash_to_keep(purpose, password, hashed, api::etcd::usual_password_cost);
   };
   auto go_on = [this, op, change = *change, metadata = request.metadata, done](const Answer& hashed) mutable {
     if (!hashed) return done(std::unexpected(hashed.error()));
