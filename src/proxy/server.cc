@@ -5,10 +5,10 @@
 
 #include <fmt/format.h>
 
-#include "api/etcd/access.h"
 #include "api/etcd/gateway.h"
 #include "api/etcd/maintenance.h"
 #include "api/etcd/pages.h"
+#include "api/http/access.h"
 #include "api/http/grpc.h"
 #include "api/http/listener.h"
 #include "api/proto/health.pb.h"
@@ -41,12 +41,13 @@ struct PageRequest final : http::Receiver {
 
 class Server final : public http::Handler, public http::CallHost {
  public:
-  Server(Client& cluster, std::string url, std::size_t max_request_bytes)
+  Server(Client& cluster, std::string url, std::size_t max_request_bytes, std::vector<std::string> origins)
       : cluster_(cluster),
         url_(std::move(url)),
         max_request_bytes_(max_request_bytes),
         router_(make_router()),
         gateway_(router_, cluster.aside()),
+        access_({.origins = std::move(origins), .names = {url_}}),
         listener_(cluster.nodes().loop().io(), *this,
                   {.max_http1_body = 2 * max_request_bytes + (1U << 20U)}) {
     max_message = max_request_bytes + (512U << 10U);
@@ -58,8 +59,9 @@ class Server final : public http::Handler, public http::CallHost {
     const bool is_grpc = http::grpc::is_grpc(exchange.header("content-type"));
     if (is_grpc && exchange.version() != http::Version::http2)
       return answer_text(exchange, 505, "text/plain", "gRPC needs HTTP/2\n");
-    if (!is_grpc && access_.answered(exchange)) return;
     const auto* endpoint = is_grpc ? router_.find(exchange.path()) : gateway_.find(exchange.path());
+    const auto of_page = exchange.path() == "/metrics" ? http::Stake::answer : http::Stake::nothing;
+    if (!is_grpc && access_.answered(exchange, endpoint != nullptr ? http::Stake::effect : of_page)) return;
     if (endpoint == nullptr && !is_grpc) return page(exchange);
     if (endpoint == nullptr)
       return http::grpc::refuse(exchange,
@@ -172,15 +174,17 @@ class Server final : public http::Handler, public http::CallHost {
   std::uint64_t unavailable_ = 0;
   Router router_;
   api::etcd::Gateway gateway_;
-  api::etcd::Access access_{{}, {}};
+  http::Access access_;
   http::Listener listener_;
 };
 
 }  // namespace
 
 std::expected<std::shared_ptr<void>, std::string> listen(Client& cluster, const client::Endpoint& address,
-                                                         std::size_t max_request_bytes) {
-  auto server = std::make_shared<Server>(cluster, "http://" + address.authority(), max_request_bytes);
+                                                         std::size_t max_request_bytes,
+                                                         std::vector<std::string> origins) {
+  auto server = std::make_shared<Server>(cluster, "http://" + address.authority(), max_request_bytes,
+                                         std::move(origins));
   const auto listening =
       server->listener().listen(address.host, static_cast<std::uint16_t>(std::stoul(address.port)));
   if (!listening) return std::unexpected(listening.error());

@@ -5,6 +5,7 @@
 #include <expected>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "client/endpoint.h"
 
@@ -12,9 +13,11 @@ namespace quorate::proxy {
 
 class Client;
 
-// Serves on the client's loop until the handle is dropped. The loop must not run after that.
+// Serves on the client's loop until the handle is dropped. The loop must not run after that. Web pages
+// may use the port only if `origins` lists theirs, or "*".
 [[nodiscard]] std::expected<std::shared_ptr<void>, std::string> listen(Client& cluster,
                                                                        const client::Endpoint& address,
-                                                                       std::size_t max_request_bytes);
+                                                                       std::size_t max_request_bytes,
+                                                                       std::vector<std::string> origins = {});
 
 }  // namespace quorate::proxy

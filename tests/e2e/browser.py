@@ -23,8 +23,8 @@ ALONE = ['--headless=new', '--disable-gpu', '--disable-quic', '--no-first-run', 
 class Browser:
     """One window. `with Browser(1280, 800) as browser:`"""
 
-    def __init__(self, width, height):
-        self.width, self.height = width, height
+    def __init__(self, width, height, *flags):
+        self.width, self.height, self.flags = width, height, list(flags)
         self.profile = tempfile.mkdtemp(prefix='browser-')
         port = free_port()
         self.driver = subprocess.Popen([DRIVER, f'--port={port}'], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
@@ -46,7 +46,7 @@ class Browser:
                 break
             except urllib.error.URLError:
                 time.sleep(0.1)
-        arguments = ALONE + [f'--user-data-dir={self.profile}'] + (['--no-sandbox'] if os.geteuid() == 0 else [])
+        arguments = ALONE + self.flags + [f'--user-data-dir={self.profile}'] + (['--no-sandbox'] if os.geteuid() == 0 else [])
         wanted = {'goog:loggingPrefs': {'browser': 'ALL'}, 'goog:chromeOptions': {'binary': CHROMIUM, 'args': arguments}}
         self.session = '/session/' + self.call('POST', '/session', {'capabilities': {'alwaysMatch': wanted}})['sessionId']
         self.command('Emulation.setDeviceMetricsOverride',
@@ -72,7 +72,10 @@ class Browser:
         return self.call('POST', self.session + '/goog/cdp/execute', {'cmd': name, 'params': parameters})
 
     def open(self, file):
-        self.call('POST', self.session + '/url', {'url': 'file://' + os.path.abspath(file)})
+        self.visit('file://' + os.path.abspath(file))
+
+    def visit(self, url: str) -> None:
+        self.call('POST', self.session + '/url', {'url': url})
 
     def run(self, script, *arguments):
         return self.call('POST', self.session + '/execute/sync', {'script': script, 'args': list(arguments)})

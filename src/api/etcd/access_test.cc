@@ -1,4 +1,5 @@
-#include "api/etcd/access.h"
+// Which requests of browsers reach the gateway and the pages.
+#include "api/http/access.h"
 
 #include "api/etcd/testing/api_server.h"
 
@@ -72,6 +73,96 @@ TEST(Access, OptionsAreAnsweredToAnybody) {
   EXPECT_THAT(http(server, "OPTIONS", "*", "host: t\r\n"), HasSubstr(" 200 "));
   EXPECT_THAT(http(server, "OPTIONS", "/", "host: t\r\norigin: https://b.example\r\n"),
               AllOf(HasSubstr(" 200 "), Not(HasSubstr("access-control"))));
+}
+
+constexpr char chrome[] =
+    "user-agent: Mozilla/5.0 (X11) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0\r\n";
+
+// Whether a put with these fields takes effect. If it does not, the answer must name the setting.
+bool writes(ApiServer& server, const std::string& fields) {
+  const auto before = server.node.model().revision();
+  RawClient raw(server.io, server.listener.port());
+  raw.write("POST /v3/kv/put HTTP/1.1\r\nconnection: close\r\ncontent-length: 14\r\n" + fields + "\r\n" +
+            R"({"key":"eA=="})");
+  EXPECT_TRUE(raw.until_closed());
+  server.io.restart();
+  server.io.poll();
+  const bool written = server.node.model().revision() != before;
+  EXPECT_THAT(raw.received(), HasSubstr(written ? " 200 " : " 403 ")) << fields;
+  EXPECT_EQ(raw.received().contains("--cors"), !written) << fields;
+  return written;
+}
+
+std::string from(const std::string& origin, const std::string& host, const std::string& more = "") {
+  return "origin: " + origin + "\r\nhost: " + host + "\r\n" + chrome + more;
+}
+
+TEST(Access, ForeignPagesWriteNothing) {
+  ApiServer server;
+  for (const char* origin : {"https://page.example", "http://127.0.0.1:8000", "http://localhost:2379", "null",
+                             "https://127.0.0.1:2379", "chrome-extension://abc"})
+    EXPECT_FALSE(writes(server, from(origin, "127.0.0.1:2379"))) << origin;
+  EXPECT_FALSE(writes(server, "host: 127.0.0.1:2379\r\nsec-fetch-site: cross-site\r\n"));
+}
+
+TEST(Access, ReboundPagesWriteNothing) {
+  ApiServer server;
+  for (const std::string name : {"page.example:2379", "localhost.page.example", "127.0.0.1.page.example"})
+    EXPECT_FALSE(writes(server, from("http://" + name, name))) << name;
+  // A page may add such fields to requests for its own origin.
+  for (const char* more :
+       {"x-forwarded-host: localhost\r\n", "x-forwarded-proto: https\r\n", "sec-fetch-site: same-origin\r\n"})
+    EXPECT_FALSE(writes(server, from("http://page.example:2379", "page.example:2379", more))) << more;
+  EXPECT_FALSE(writes(server, from("https://page.example:2379", "page.example:2379")))
+      << "from https to http";
+}
+
+TEST(Access, OtherClientsWriteUnderAnyName) {
+  ApiServer server;
+  EXPECT_TRUE(writes(server, "host: any.example\r\n"));
+  EXPECT_TRUE(writes(server, "host: any.example\r\nx-forwarded-host: other.example\r\n"));
+  EXPECT_TRUE(writes(server, "host: any.example\r\nsec-fetch-mode: cors\r\n")) << "Node's fetch";
+  EXPECT_TRUE(writes(server, std::string("host: any.example\r\n") + chrome))
+      << "a program with a browser's name";
+}
+
+TEST(Access, APageBehindTheSameReverseProxyWrites) {
+  ApiServer server({.own_urls = {"http://Node.example:2379"}});
+  EXPECT_TRUE(
+      writes(server, from("https://ui.example", "127.0.0.1:2379", "sec-fetch-site: same-origin\r\n")));
+  EXPECT_TRUE(writes(server, from("https://ui.example", "ui.example", "x-forwarded-proto: https\r\n")));
+  EXPECT_TRUE(writes(server, from("http://10.0.0.1", "node:2379", "x-forwarded-host: 10.0.0.1\r\n")));
+  for (const std::string name : {"localhost:8000", "ui.localhost", "[::1]:8000", "node.example"})
+    EXPECT_TRUE(writes(server, from("http://" + name, name))) << name;
+  EXPECT_FALSE(writes(server, from("https://page.example", "ui.example", "x-forwarded-proto: https\r\n")));
+}
+
+TEST(Access, SettingsLetPagesIn) {
+  ApiServer listed({.origins = {"http://ui.example"}});
+  EXPECT_TRUE(writes(listed, from("http://ui.example", "127.0.0.1")));
+  EXPECT_FALSE(writes(listed, from("http://ui.example:81", "127.0.0.1")));
+  ApiServer any({.origins = {"*"}});
+  EXPECT_TRUE(writes(any, from("null", "127.0.0.1")));
+  ApiServer named({.hosts = {"db.example", "ui.example"}});
+  EXPECT_TRUE(writes(named, from("http://db.example", "db.example")));
+  EXPECT_FALSE(writes(named, from("http://ui.example", "db.example")));
+}
+
+TEST(Access, ReboundPagesReadNoMetrics) {
+  ApiServer server({.origins = {"http://ui.example"}});
+  const auto get = [&](const std::string& path, const std::string& host, const std::string& more = chrome) {
+    return http(server, "GET", path, "host: " + host + "\r\n" + more);
+  };
+  for (const char* path : {"/metrics", "/debug/vars"}) {
+    EXPECT_THAT(get(path, "page.example:2379"), HasSubstr("list http://page.example:2379 in --cors"));
+    EXPECT_THAT(get(path, "ui.example"), HasSubstr(" 200 "));
+    EXPECT_THAT(get(path, "10.0.0.1:2379"), HasSubstr(" 200 "));
+    EXPECT_THAT(get(path, "any.example", "user-agent: Prometheus/3.0\r\n"), HasSubstr(" 200 "));
+    EXPECT_THAT(get(path, "any.example", chrome + std::string("sec-fetch-site: none\r\n")),
+                HasSubstr(" 200 "))
+        << "a person, through a proxy with TLS";
+  }
+  EXPECT_THAT(get("/health", "page.example:2379"), HasSubstr(" 200 "));
 }
 
 TEST(Access, TheGatewayCanBeLeftOut) {

@@ -5,7 +5,6 @@
 
 #include <boost/asio/steady_timer.hpp>
 
-#include "api/etcd/access.h"
 #include "api/etcd/auth.h"
 #include "api/etcd/cluster.h"
 #include "api/etcd/concurrency.h"
@@ -13,27 +12,50 @@
 #include "api/etcd/health.h"
 #include "api/etcd/keyspaces.h"
 #include "api/etcd/kv.h"
+#include "api/etcd/learner.h"
 #include "api/etcd/lease.h"
 #include "api/etcd/maintenance.h"
+#include "api/etcd/metadata.h"
 #include "api/etcd/metrics.h"
 #include "api/etcd/pages.h"
 #include "api/etcd/signed.h"
 #include "api/etcd/watch.h"
+#include "api/http/access.h"
 #include "api/http/grpc.h"
 
 namespace quorate::api::etcd {
 
+namespace {
+
+http::Stake stake_of_page(std::string_view path) {
+  return path == "/metrics" || path.starts_with("/debug/") ? http::Stake::answer : http::Stake::nothing;
+}
+
+// The list of hosts does not bind the metrics port, as in etcd: monitors ask by IP address.
+http::Access::Rules access_rules(const Settings& settings, bool client_port) {
+  http::Access::Rules rules{
+      .origins = settings.origins, .names = settings.own_urls, .setting = "--cors, or in keyspace.cors"};
+  auto& list = client_port ? rules.hosts : rules.names;
+  list.insert(list.end(), settings.hosts.begin(), settings.hosts.end());
+  return rules;
+}
+
+}  // namespace
+
 // Serves the metrics port, which gives no access to keys.
 class PagesAlone final : public http::Handler {
  public:
-  explicit PagesAlone(Pages& pages) : pages_(pages) {}
+  PagesAlone(Pages& pages, const Settings& settings)
+      : pages_(pages), access_(access_rules(settings, false)) {}
   void handle(http::Exchange& exchange) override {
+    if (access_.answered(exchange, stake_of_page(exchange.path()))) return;
     if (!pages_.serve(exchange))
       answer_text(exchange, 404, "text/plain; charset=utf-8", "404 page not found\n");
   }
 
  private:
   Pages& pages_;
+  http::Access access_;
 };
 
 class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
@@ -52,7 +74,7 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
         health_(core),
         router_(make_router()),
         gateway_(router_, core.aside()),
-        access_(settings.hosts, settings.origins),
+        access_(access_rules(settings, true)),
         pages_(core, router_, metrics_, traffic),
         timer_(io) {
     backlog->limit = settings.max_unread_bytes;
@@ -64,9 +86,10 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
   void handle(http::Exchange& exchange) override {
     const auto type = exchange.header("content-type");
     if (http::grpc::is_grpc(type)) return handle_grpc(exchange);
-    if (access_.answered(exchange)) return;
     const auto path = exchange.path();
-    if (const Endpoint* endpoint = core.settings().gateway ? gateway_.find(path) : nullptr) {
+    const Endpoint* endpoint = core.settings().gateway ? gateway_.find(path) : nullptr;
+    if (access_.answered(exchange, endpoint != nullptr ? http::Stake::effect : stake_of_page(path))) return;
+    if (endpoint != nullptr) {
       if (exchange.method() != "POST")
         return answer_text(exchange, 405, "text/plain", "Method Not Allowed\n");
       return gateway_.serve(exchange, *this, *endpoint);
@@ -97,10 +120,11 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
     const auto& method = call.method();
     const bool streams = method.client_streams || method.server_streams;
     const auto head = core.backend().head();
-    const auto version = call.header("client-api-version");
+    const auto version = client_version(call);
     if (!valid_version(version)) return fault::invalid_client_api_version;
     metrics_.asked(version, streams);
-    if (head.learner && !served_by_learners(method)) return fault::not_for_learners;
+    if (head.learner && !served_while_joining(method) && still_joining(core.backend()))
+      return sent_elsewhere(call);
     if (requires_leader(call) && head.leader.none()) return fault::no_leader;
     if (Status refused = core.callers.admit(call); !refused.ok()) return refused;
     if (streams) keep(call);
@@ -163,15 +187,13 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
     http::grpc::refuse(exchange, {Code::unimplemented, "unknown method " + std::string(exchange.path())});
   }
 
-  // What it may say is not used; metadata is printable (grpc/grpc, doc/PROTOCOL-HTTP2.md).
+  // Metadata is printable (grpc/grpc, doc/PROTOCOL-HTTP2.md).
   static bool valid_version(std::string_view text) {
     return std::ranges::all_of(text, [](char c) { return c >= 0x20 && c <= 0x7E; });
   }
 
-  static bool requires_leader(const http::Call& call) { return call.header("hasleader") == "true"; }
-
   // Range checks for itself whether it is serializable.
-  static bool served_by_learners(const http::Method& method) {
+  static bool served_while_joining(const http::Method& method) {
     return method.path == "/etcdserverpb.KV/Range" ||
            method.path.starts_with("/etcdserverpb.Maintenance/S") ||
            method.path == "/etcdserverpb.Cluster/MemberList" || method.path.starts_with("/grpc.health");
@@ -227,9 +249,9 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
   CallMetrics metrics_;
   Router router_;
   Gateway gateway_;
-  Access access_;
+  http::Access access_;
   Pages pages_;
-  PagesAlone pages_alone_{pages_};
+  PagesAlone pages_alone_{pages_, core.settings()};
   boost::asio::steady_timer timer_;
   std::vector<CallPtr> streams_;  // that were open when last looked at
   std::size_t sweep_at_ = 64;

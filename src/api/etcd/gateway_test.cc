@@ -176,7 +176,10 @@ TEST_F(WebSocket, NobodyElseSpeaksIt) {
   EXPECT_TRUE(socket.until_received("HTTP/1.1 404 "));
   socket.received().clear();
   open("/v3/watch", "origin: http://elsewhere\r\n");
-  EXPECT_TRUE(socket.until_received("HTTP/1.1 405 "));
+  EXPECT_TRUE(socket.until_received("list http://elsewhere in --cors"));
+  socket.received().clear();
+  open("/v3/watch", "origin: http://t\r\nuser-agent: Mozilla/5.0\r\n");  // a page that rebound its name
+  EXPECT_TRUE(socket.until_received("list http://t in --cors"));
   socket.received().clear();
   open("/v3/watch", "origin: http://t\r\n");
   EXPECT_TRUE(socket.until_received("HTTP/1.1 101 "));
