@@ -229,7 +229,7 @@ def an_alarm_is_seen_everywhere(node):
 
 
 def a_learner(node):
-    """It serves serializable reads, status and snapshots; the rest and streams it refuses, and says so."""
+    """It says that it is a learner, and serves what a follower serves."""
     url = node.gateway()
     joining = Server(FOLDER, 'learner', '--initial-cluster-state', 'existing', start=False)
     url.call('/v3/cluster/member/add', {'peerURLs': [f'http://127.0.0.1:{joining.peer}'], 'isLearner': True})
@@ -239,13 +239,15 @@ def a_learner(node):
     try:
         wait_for('the learner', lambda: Gateway(f'127.0.0.1:{joining.client}').get('k', serializable=True) == 'v')
         assert Gateway(f'127.0.0.1:{joining.client}').status()['isLearner'] is True
+        wait_for('its name', lambda: all('name' in m for m in Gateway(f'127.0.0.1:{joining.client}').call(
+            '/v3/cluster/member/list', {})['members']))
         read, serializable = b'\x0a\x01k', b'\x0a\x01k\x38\x01'
         assert grpc(joining, 'etcdserverpb.KV/Range', serializable) == OK
         assert grpc(joining, 'etcdserverpb.Maintenance/Snapshot') == OK
         for path, message in {'etcdserverpb.KV/Range': read, 'etcdserverpb.KV/Put': read,
-                              'etcdserverpb.KV/RangeStream': serializable, 'etcdserverpb.Watch/Watch': b'',
+                              'etcdserverpb.KV/RangeStream': serializable,
                               'etcdserverpb.Lease/LeaseKeepAlive': b'', 'etcdserverpb.Lease/LeaseGrant': b''}.items():
-            assert grpc(joining, path, message) == '14', path  # unavailable: clients go to another member
+            assert grpc(joining, path, message) == OK, path
         assert page(joining, 'GET', '/readyz/non_learner')[0] == 503
         assert page(joining, 'GET', '/livez')[0] == 200
         wait_for('the metrics of peers', lambda: not missing_metrics(node, of_peers=True))

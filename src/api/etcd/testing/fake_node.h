@@ -90,6 +90,10 @@ class FakeNode final : public Backend {
   int defragmented = 0;
   std::vector<NodeId> known;  // in other keyspaces, wherever asked for
   void set_leader(NodeId leader) { status_.leader = leader; }
+  void join_as_learner(NodeId id) {
+    status_.self = id;
+    learner = true;
+  }
   void tick(Duration elapsed) {
     if (auto command = model_->periodic({status_.self, 1, clock_ += elapsed})) apply(*command);
   }
