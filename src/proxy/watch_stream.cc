@@ -73,6 +73,9 @@ class WatchStream final : public http::CallStream {
     if (watchers_.contains(id)) return refuse("mvcc: duplicate watch ID provided on the WatchStream");
     auto watch = std::make_unique<Watch>(cluster_.nodes(), request, metadata_of(call_), [this, id] {
       if (watchers_.at(id).watch->leaderless()) return call_.finish(api::etcd::fault::no_leader);
+      // Clients take Unavailable as they take the restart of a node: they log in again and resume each watch.
+      if (watchers_.at(id).watch->outlived_token())
+        return call_.finish({Code::unavailable, "quorate: the watch has outlived its token: log in again"});
       ready_.insert(id);
       pump();
     });

@@ -27,6 +27,7 @@ class Lookout : public std::enable_shared_from_this<Lookout> {
   [[nodiscard]] Handle handle() {
     return {this, [self = shared_from_this()](void*) {
               self->watch_.reset();
+              self->token_timer_.reset();
               self->stop();
             }};
   }
@@ -41,17 +42,33 @@ class Lookout : public std::enable_shared_from_this<Lookout> {
     request.set_range_end(range_end);
     request.set_start_revision(seen + 1);
     watch_ = std::make_unique<Watch>(cluster_.nodes(), request, metadata_, [this] {
-      if (!watch_->tally().take() && !watch_->tally().end() && !watch_->leaderless()) return;
+      if (!watch_->tally().take() && !watch_->tally().end() && !watch_->leaderless() &&
+          !watch_->outlived_token())
+        return;
       watch_.reset();
       look();
     });
+    keep_token();
   }
 
   Client& cluster_;
   Metadata metadata_;
 
  private:
+  // A simple token ends when nobody uses it, and a wait may last for days. The next look needs the token, and
+  // so does a contender that leaves the queue. MemberList is the cheapest call that counts as a use.
+  void keep_token() {
+    if (token_timer_ || std::ranges::count(metadata_, "token", &Metadata::value_type::first) == 0) return;
+    token_timer_ = cluster_.nodes().loop().every(std::chrono::seconds(3), [this] {
+      Nodes& nodes = cluster_.nodes();
+      for (std::size_t node = 0; watch_ && node < nodes.size(); ++node)
+        nodes.ask(node, {client::rpc::member_list.path, {}, metadata_}, nodes.patience(),
+                  [](const Answer&) {});
+    });
+  }
+
   std::unique_ptr<Watch> watch_;
+  client::Loop::Handle token_timer_;
 };
 
 class Candidate final : public Lookout {
@@ -203,6 +220,7 @@ pb::RequestOp proclamation(const v3electionpb::LeaderKey& leader, const std::str
   put.set_key(leader.key());
   put.set_value(value);
   put.set_lease(leader.lease());
+  put.set_ignore_lease(leader.lease() == 0);  // without its lease the key would lead for ever
   return op;
 }
 

@@ -43,7 +43,8 @@ void Watch::open(std::size_t node) {
       node, {client::rpc::watch.path, create.SerializeAsString(), metadata_},
       [this, node](std::string_view message) { hear(node, message); },
       [this, node](const Answer& end) {
-        streams_[node] = {.leaderless = end.error().message == api::etcd::fault::no_leader.text};
+        streams_[node] = {.leaderless = end.error().message == api::etcd::fault::no_leader.text,
+                          .refused_token = streams_[node].refused_token};
         tend_later();
         tell();
       });
@@ -55,6 +56,8 @@ void Watch::hear(std::size_t node, std::string_view message) {
   if (sound) tally_.hear(node, response);
   Stream& stream = streams_[node];
   stream.leaderless = false;
+  stream.refused_token = response.cancel_reason().ends_with(api::etcd::fault::invalid_auth_token.text) ||
+                         response.cancel_reason().ends_with(api::etcd::fault::auth_old_revision.text);
   if (response.watch_id() == -1) stream.asked_for_progress = false;
   if (!sound || response.canceled() || tally_.waiting_bytes(node) > most_waiting_event_bytes) {
     nodes_.close(std::exchange(stream.id, 0));
@@ -109,6 +112,11 @@ void Watch::tend_later() {
 
 bool Watch::leaderless() const {
   return std::cmp_greater_equal(std::ranges::count(streams_, true, &Stream::leaderless), nodes_.witnesses());
+}
+
+bool Watch::outlived_token() const {
+  const auto refusals = std::ranges::count(streams_, true, &Stream::refused_token);
+  return std::cmp_greater_equal(refusals, nodes_.witnesses()) && tally_.created();
 }
 
 }  // namespace quorate::proxy

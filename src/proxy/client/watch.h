@@ -22,12 +22,16 @@ class Watch {
   void reach(std::int64_t revision);
   // f + 1 nodes have ended a watch that requires a leader.
   [[nodiscard]] bool leaderless() const;
+  // The watch was created, but f + 1 nodes refuse to open it again with its token. It takes a new login to go
+  // on behind tally().through().
+  [[nodiscard]] bool outlived_token() const;
 
  private:
   struct Stream {
     Nodes::Id id = 0;
     bool asked_for_progress = false;
     bool leaderless = false;
+    bool refused_token = false;
   };
 
   void open(std::size_t node);
