@@ -50,6 +50,7 @@ class Session {
       const auto response = stream_->read();
       if (!response) {
         stream_.reset();
+        client_.doubt_login();  // the lease may not outlast another try with a token that has ended
       } else if (response->ttl() <= 0) {
         lost_ = true;
       }

@@ -54,7 +54,7 @@ std::unique_ptr<proxy::Client> voting_client(const Command& command, client::Loo
 }
 
 int run_proxy(const Command& command, const std::string& listen, const std::string& key_file,
-              std::size_t max_request_bytes) {
+              std::size_t max_request_bytes, const std::vector<std::string>& origins) {
   const auto address = client::parse_endpoint(listen);
   if (!address) throw Failure{kBadArguments, "--listen: " + address.error()};
   if (!address->path.empty())
@@ -65,7 +65,7 @@ int run_proxy(const Command& command, const std::string& listen, const std::stri
   std::signal(SIGPIPE, SIG_IGN);
   client::Loop loop;
   const auto cluster = voting_client(command, loop, key_file);
-  const auto server = proxy::listen(*cluster, *address, max_request_bytes);
+  const auto server = proxy::listen(*cluster, *address, max_request_bytes, origins);
   if (!server) throw Failure{kError, server.error()};
   bool stopped = false;
   const auto signals = loop.on_signal({SIGINT, SIGTERM}, [&](int) { stopped = true; });
@@ -129,6 +129,7 @@ themselves: --user applies only to 'writers'.)");
   std::string listen = "127.0.0.1:23790";
   std::string key_file;
   std::size_t max_request_bytes = 3U << 19U;
+  std::vector<std::string> origins;
   std::vector<std::string> only;
   bool anyone = false;
   auto& app = command.app();
@@ -140,6 +141,9 @@ themselves: --user applies only to 'writers'.)");
   app.add_option("--max-request-bytes", max_request_bytes, "the largest request")
       ->check(CLI::Range(1U, 64U << 20U).description(""))
       ->capture_default_str();
+  app.add_option("--cors", origins, "origins whose web pages may use the proxy; *: any")
+      ->type_name("LIST")
+      ->delimiter(',');
   command
       .sub("key", "Print a public key. Make the key if its file is missing.",
            [&] { return show_public_key(key_file); })
@@ -153,7 +157,7 @@ themselves: --user applies only to 'writers'.)");
   writers.add_flag("--anyone", anyone, "every client may write, signed or not")->excludes(listed);
   app.require_subcommand(0, 1);
   return command.run(std::move(args),
-                     [&] { return run_proxy(command, listen, key_file, max_request_bytes); });
+                     [&] { return run_proxy(command, listen, key_file, max_request_bytes, origins); });
 }
 
 }  // namespace quorate::cli

@@ -125,6 +125,7 @@ class Client {
 
   // After a stream broke: the next one is opened at the next endpoint.
   void next_endpoint();
+  void doubt_login() { proven_ = {}; }  // the next stream begins with a new one
 
   std::expected<std::string, Status> call_bytes(std::string_view path, const std::string& request,
                                                 bool repeatable);

@@ -61,7 +61,8 @@ class Server final : public http::Handler, public http::CallHost {
       return answer_text(exchange, 505, "text/plain", "gRPC needs HTTP/2\n");
     const auto* endpoint = is_grpc ? router_.find(exchange.path()) : gateway_.find(exchange.path());
     const auto of_page = exchange.path() == "/metrics" ? http::Stake::answer : http::Stake::nothing;
-    if (!is_grpc && access_.answered(exchange, endpoint != nullptr ? http::Stake::effect : of_page)) return;
+    const bool native = is_grpc && exchange.header("origin").empty();
+    if (!native && access_.answered(exchange, endpoint != nullptr ? http::Stake::effect : of_page)) return;
     if (endpoint == nullptr && !is_grpc) return page(exchange);
     if (endpoint == nullptr)
       return http::grpc::refuse(exchange,

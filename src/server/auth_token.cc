@@ -19,7 +19,9 @@ std::expected<std::optional<TokenKeys>, std::string> parse_auth_token(const std:
     if (name == "sign-method") keys.method = value;
     if (name == "pub-key") keys.public_key = value;
     if (name == "priv-key") keys.private_key = value;
-    if (name != "ttl") continue;  // etcd, too, passes over what it does not know
+    if (name != "ttl" && name != "sign-method" && name != "pub-key" && name != "priv-key")
+      keys.unknown.push_back(name);  // etcd, too, only warns
+    if (name != "ttl") continue;
     const auto ttl = parse_go_duration(value);
     if (!ttl || *ttl < 1s) return std::unexpected("ttl '" + value + "' must be a duration such as 10m");
     keys.ttl = *ttl;

@@ -50,6 +50,7 @@ struct TokenKeys {
   std::string public_key;
   std::string private_key;
   Duration ttl = 5min;
+  std::vector<std::string> unknown{};  // options, for a warning
 };
 
 struct Keyspace {

@@ -28,6 +28,7 @@ api::etcd::Settings api_settings(const Keyspace& config, std::uint64_t answer_by
   settings.gateway = config.gateway;
   settings.hosts = config.hosts;
   settings.origins = config.cors;
+  settings.own_urls = config.client_urls;
   settings.users = {.token_ttl = std::chrono::duration_cast<milliseconds>(config.token_ttl),
                     .password_cost = config.password_cost,
                     .by_certificate = config.users_by_certificate};
@@ -92,6 +93,11 @@ std::expected<void, std::string> EtcdKeyspace::listen() {
     spdlog::info("keyspace {}: the state was read and is as it was written", config_.name);
   }
   if (config_.jwt) {
+    for (const auto& name : config_.jwt->unknown)
+      spdlog::warn(
+          "keyspace {}: the token option '{}' has no effect; known are sign-method, pub-key, priv-key and "
+          "ttl",
+          config_.name, name);
     auto jwt = open_jwt(*config_.jwt);
     if (!jwt) return std::unexpected("keyspace '" + config_.name + "': tokens of users: " + jwt.error());
     api_->sign_tokens(std::move(*jwt));

@@ -228,6 +228,7 @@ class ZooCfg {
       if (const std::string url = all_.take("admin.commandURL"); !url.empty() && url != "/commands")
         all_.warn("admin.commandURL", "the commands are at /commands");
     }
+    keyspace_.cors = split(all_.take("admin.cors"), ',');
     const std::string metrics_host = all_.take("metricsProvider.httpHost");
     const std::uint16_t metrics_port = port("metricsProvider.httpPort", 7000);
     if (!all_.take("metricsProvider.className").contains("Prometheus")) return;

@@ -60,7 +60,9 @@ ZookeeperKeyspace::ZookeeperKeyspace(const Served& served)
     : served_(served),
       ensemble_(served),
       port_(served.node.context(), static_cast<api::zookeeper::Backend&>(*this), settings_of(served)),
-      pages_(port_),
+      pages_(port_, {.origins = served.config.cors,
+                     .names = served.node_config.peer_urls,
+                     .setting = "admin.cors of zoo.cfg, or in keyspace.cors"}),
       listeners_(served) {
   pages_.backlog->limit = served.answer_bytes;
 }

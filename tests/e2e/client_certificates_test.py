@@ -57,6 +57,13 @@ def the_common_name_is_the_user() -> None:
             gateway.request('POST', '/v3/kv/put', json.dumps({'key': b64('hers')}), headers)
             assert expected in gateway.getresponse().read()
 
+        (request := site.folder / 'put').write_bytes(b'\0\0\0\0\3\x0a\1k')
+        grpc = ('curl', '-sv', '--stderr', '-', '-o', '/dev/null', *(word for name, file in root.items() for word in (f'--{name}', file)),
+                '--http2', '-H', 'content-type: application/grpc', '--data-binary', f'@{request}',
+                f'https://{server.address}/etcdserverpb.KV/Put')
+        assert 'grpc-status: 0' in execute(*grpc)
+        assert 'user name is empty' in execute(*grpc, '-H', 'grpcgateway-accept: */*'), "a gateway's certificate is no user's"
+
 
 def each_side_of_a_mirror_has_its_own_credentials() -> None:
     with Site() as site:

@@ -2,7 +2,7 @@
 """No field of a request is dropped: request_fields_test.py [ETCD]
 
 Each case must pass as it is. Then it runs again without one of its fields. A field counts as honoured if that makes
-a case fail. Every request field in src/api/proto must be honoured, or be named in one of the two tables below.
+a case fail. Every request field in src/api/proto must be honoured, or be named in the tables below.
 With ETCD, a program of release 3.5 or later, the same cases run against it."""
 import contextlib
 import itertools
@@ -37,7 +37,11 @@ TESTED_ELSEWHERE = {
     'SnapshotPartRequest.name': 'tests/e2e/proxy_test.py a_snapshot_is_agreed_under_load',
     'SnapshotPartRequest.part': 'tests/e2e/proxy_test.py a_snapshot_is_agreed_under_load',
 }
-DROPPED_BY_ETCD = {'AuthUserAddRequest.hashedPassword'}  # the user gets the empty password
+NOT_AT_ETCD = {
+    'AuthUserAddRequest.hashedPassword': 'etcd drops it, and the user gets the empty password',
+    'MemberUpdateRequest.peerURLs': 'etcd panics without it',
+}
+SKIPPED = set(NOT_AT_ETCD if PROGRAM != QUORATE else ())
 
 PROTOS = re.sub(r'//.*', '', ''.join(file.read_text() for file in Path(ROOT, 'src/api/proto').glob('*.proto')))
 TYPES = {name: {field: kind.split('.')[-1] for kind, field in re.findall(r'([\w.>]+)[ \t]+(\w+)\s*=\s*\d+\s*[;[]', body)}
@@ -142,7 +146,7 @@ def history(t: Trial) -> None:
 
 def watches(t: Trial) -> None:
     """No run waits for what a missing field withholds: a later change, or a refused watch, comes instead."""
-    first, _, _, last = t.fill()
+    first, _, third, _ = t.fill()
     refused = {'create_request': {'key': t.b, 'range_end': t.a}}
 
     @contextlib.contextmanager
@@ -152,11 +156,11 @@ def watches(t: Trial) -> None:
             yield (each['result'] for each in told)
 
     with watching({'create_request': {'key': t.a, 'watch_id': 7}}, {'cancel_request': {'watch_id': 7}}) as told:
-        assert [next(told).get('watch_id') for _ in range(2)] == ['7', '7']
-    create = {'key': t.a, 'range_end': t.end, 'start_revision': last, 'prev_kv': True}
+        assert all(next(told).get('watch_id') == '7' for _ in range(2))
+    create = {'key': b64(f'{t.name}/aa'), 'range_end': t.end, 'start_revision': third, 'prev_kv': True}
     with watching({'create_request': create}) as told:
         assert 'canceled' not in next(told)
-        t.node.call('kv/put', key=t.a)
+        t.node.call('kv/put', key=create['key'])
         event = next(each for each in told if 'events' in each)['events'][0]
         assert (event['kv']['key'], event['prev_kv']['value']) == (t.b, b64('0'))
     t.node.call('kv/deleterange', key=t.a)
@@ -175,6 +179,7 @@ def leases(t: Trial) -> None:
 
 
 def locks_and_elections(t: Trial) -> None:
+    t.node.call('kv/deleterange', key=b64('/'), range_end=b64('0'))  # the queue of earlier runs without a name
     lease, other = t.lease(), t.lease()
     held = t('lock/lock', name=t.a, lease=lease)['key']
     assert held == b64(f'{t.name}/a/{int(lease):x}')
@@ -196,6 +201,7 @@ def members(t: Trial) -> None:
         return [each for each in t.node.call('cluster/member/list')['members'] if 'name' not in each]
 
     urls, others = ([f'http://127.0.0.1:{free_port()}'] for _ in range(2))
+    assert 'invalid' in t.node.post('cluster/member/add', {'peerURLs': [urls[0] + '/a:1'], 'isLearner': True})['message']
     try:
         # A voter that never starts would stop the node. tests/e2e/learner_test.py has isLearner.
         added = t.node.call('cluster/member/add', isLearner=True, **t.thinned('MemberAddRequest', {'peerURLs': urls}))['member']
@@ -212,7 +218,7 @@ def members(t: Trial) -> None:
 
 def maintenance(t: Trial) -> None:
     t('maintenance/transfer-leadership', targetID=t.node.call('maintenance/status')['leader'])
-    assert 'no inflight' in t.ask('maintenance/downgrade', action='CANCEL')['message']
+    assert 'format' not in t.ask('maintenance/downgrade', action='CANCEL').get('message', '')  # it needs no version
     assert 'invalid downgrade target' in t.ask('maintenance/downgrade', version='1.0.0')['message']
     try:
         t('maintenance/alarm', action='ACTIVATE', memberID=7, alarm='NOSPACE')
@@ -256,7 +262,7 @@ def passwords(t: Trial) -> None:
 def honoured_in(case: Callable[[Trial], None], node: Member, known: set[str]) -> set[str]:
     case(whole := Trial(node))
     honoured = set()
-    for field in sorted(whole.sent - known):
+    for field in sorted(whole.sent - known - SKIPPED):
         try:
             case(Trial(node, field))
         except (AssertionError, LookupError, ValueError):
@@ -277,7 +283,7 @@ def every_field_is_accounted_for() -> None:
         node.enable_users()
         for case in (roles, passwords):
             honoured |= honoured_in(case, node, honoured)
-    excused = {*WITHOUT_EFFECT, *TESTED_ELSEWHERE, *(DROPPED_BY_ETCD if PROGRAM != QUORATE else ())}
+    excused = {*WITHOUT_EFFECT, *TESTED_ELSEWHERE, *SKIPPED}
     assert honoured | excused == request_fields(), sorted((honoured | excused) ^ request_fields())
     assert not honoured & excused, sorted(honoured & excused)
     print(f'{len(honoured)} fields are honoured here, {len(excused)} are named in the tables')

@@ -117,6 +117,17 @@ TEST(Access, ReboundPagesWriteNothing) {
       << "from https to http";
 }
 
+TEST(Access, PagesWriteNothingOverGrpc) {
+  ApiServer server;
+  Http2Client client(server.io, server.listener.port());
+  pb::PutRequest put;
+  put.set_key("k");
+  const auto answer =
+      client.unary("/etcdserverpb.KV/Put", put.SerializeAsString(), {{"origin", "http://test"}});
+  EXPECT_EQ(answer.status, "403");
+  EXPECT_EQ(server.node.model().revision(), 1);
+}
+
 TEST(Access, OtherClientsWriteUnderAnyName) {
   ApiServer server;
   EXPECT_TRUE(writes(server, "host: any.example\r\n"));
@@ -162,6 +173,7 @@ TEST(Access, ReboundPagesReadNoMetrics) {
                 HasSubstr(" 200 "))
         << "a person, through a proxy with TLS";
   }
+  EXPECT_THAT(get("/metrics", "page.example:2379", "origin: null\r\n"), HasSubstr(" 403 "));
   EXPECT_THAT(get("/health", "page.example:2379"), HasSubstr(" 200 "));
 }
 

@@ -154,6 +154,7 @@ void ConcurrencyService::proclaim(CallPtr call, const Message& message) {
   op.mutable_request_put()->set_key(request.leader().key());
   op.mutable_request_put()->set_value(request.value());
   op.mutable_request_put()->set_lease(request.leader().lease());
+  op.mutable_request_put()->set_ignore_lease(request.leader().lease() == 0);  // else it would lead for ever
   const auto txn = as_leader(request.leader(), op);
   if (request.leader().key().empty()) return call->finish(as_of_library(fault::empty_key));
   core_.propose(*call, Op::txn, txn, [this, call](const replica::Outcome<Bytes>& outcome) {

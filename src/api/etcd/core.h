@@ -35,6 +35,7 @@ struct Settings {
   bool gateway = true;
   std::vector<std::string> hosts{};  // see Access
   std::vector<std::string> origins{};
+  std::vector<std::string> own_urls{};
   std::chrono::milliseconds no_leader_timeout{3'000};  // then streams that require a leader are ended
   UserSettings users{};
   Aside::Executor elsewhere{};                   // of long work; by default threads of its own

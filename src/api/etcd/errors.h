@@ -96,7 +96,7 @@ inline constexpr Fault timed_out_applied_index{
     Code::unavailable, "etcdserver: request timed out, waiting for the applied index took too long"};
 inline constexpr Fault unhealthy{Code::unavailable, "etcdserver: unhealthy cluster"};
 inline constexpr Fault corrupt{Code::data_loss, "etcdserver: corrupt cluster"};
-// Unavailable as in 3.5, so that clients go to another member; later ones say FailedPrecondition.
+// learner.h chooses the code by the client's release.
 inline constexpr Fault not_for_learners{Code::unavailable, "etcdserver: rpc not supported for learner"};
 inline constexpr Fault bad_leader_transferee{Code::failed_precondition, "etcdserver: bad leader transferee"};
 

@@ -127,8 +127,7 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
     const auto version = client_version(call);
     if (!valid_version(version)) return fault::invalid_client_api_version;
     metrics_.asked(version, streams);
-    if (head.learner && !served_while_joining(method) && still_joining(core.backend()))
-      return sent_elsewhere(call);
+    if (Status elsewhere = joining_.admit(call); !elsewhere.ok()) return elsewhere;
     if (requires_leader(call) && head.leader.none()) return fault::no_leader;
     if (Status refused = core.callers.admit(call); !refused.ok()) return refused;
     if (streams) keep(call);
@@ -181,6 +180,8 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
   }
 
   void handle_grpc(http::Exchange& exchange) {
+    // A reverse proxy may turn a page's request into gRPC. Native clients send no Origin.
+    if (!exchange.header("origin").empty() && access_.answered(exchange, http::Stake::effect)) return;
     if (exchange.version() != http::Version::http2) {
       return answer_text(exchange, 505, "text/plain", "gRPC needs HTTP/2\n");
     }
@@ -194,13 +195,6 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
   // Metadata is printable (grpc/grpc, doc/PROTOCOL-HTTP2.md).
   static bool valid_version(std::string_view text) {
     return std::ranges::all_of(text, [](char c) { return c >= 0x20 && c <= 0x7E; });
-  }
-
-  // Range checks for itself whether it is serializable.
-  static bool served_while_joining(const http::Method& method) {
-    return method.path == "/etcdserverpb.KV/Range" ||
-           method.path.starts_with("/etcdserverpb.Maintenance/S") ||
-           method.path == "/etcdserverpb.Cluster/MemberList" || method.path.starts_with("/grpc.health");
   }
 
   void keep(const http::Call& call) {
@@ -250,6 +244,7 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
   AuthService auth_;
   SignedService signed_;
   HealthService health_;
+  Joining joining_{core.backend()};
   CallMetrics metrics_;
   Router router_;
   Gateway gateway_;

@@ -5,6 +5,7 @@
 #include <boost/asio/post.hpp>
 
 #include "api/etcd/large_answers.h"
+#include "api/etcd/physical.h"
 
 namespace quorate::api::etcd {
 
@@ -175,7 +176,9 @@ void KvService::add_to(Router& router) {
   router.unary<pb::CompactionRequest, pb::CompactionResponse>(
       "/etcdserverpb.KV/Compact", [this](CallPtr call, Message m) {
         pb::CompactionRequest request;
-        if (parse(*call, m, request)) core_.propose(std::move(call), Op::compact, std::move(m));
+        if (!parse(*call, m, request)) return;
+        if (request.physical()) return compact_physically(core_, call, request);
+        core_.propose(std::move(call), Op::compact, std::move(m));
       });
 }
 
@@ -184,7 +187,6 @@ void KvService::range(CallPtr call, const Message& message) {
   if (!parse(*call, message, *request)) return;
   if (Status bad = validate(*request); !bad.ok()) return call->finish(std::move(bad));
   if (request->serializable()) return range_now(call, *request);
-  if (core_.backend().head().learner) return call->finish(fault::not_for_learners);
   core_.linearizable(std::move(call), [this, request = std::move(request)](const CallPtr& ready) {
     range_now(ready, *request);
   });

@@ -170,18 +170,6 @@ TEST_F(Kv, LeaderRequiredByTheClient) {
   EXPECT_EQ(failure("etcdserverpb.KV/Range", range, {{"hasleader", "true"}}), "14: etcdserver: no leader");
 }
 
-TEST_F(Kv, LearnersServeLittle) {
-  server.node.learner = true;
-  pb::RangeRequest range;
-  range.set_key("k");
-  EXPECT_EQ(failure("etcdserverpb.KV/Range", range), "14: etcdserver: rpc not supported for learner");
-  range.set_serializable(true);
-  call<pb::RangeResponse>("etcdserverpb.KV/Range", range);
-  EXPECT_EQ(failure("etcdserverpb.Watch/Watch", pb::WatchRequest()),
-            "14: etcdserver: rpc not supported for learner");
-  call<pb::StatusResponse>("etcdserverpb.Maintenance/Status", pb::StatusRequest());
-}
-
 TEST_F(Kv, RangeStreamEndsWithCountAndHeader) {
   for (char c = 'a'; c < 'e'; ++c) put(std::string(1, c), std::string(600'000, c));
   pb::RangeRequest range;

@@ -48,6 +48,26 @@ TEST_F(Requests, APhysicalCompactionHasRemovedTheRows) {
   EXPECT_THAT(failure("etcdserverpb.KV/Compact", request), HasSubstr("has been compacted"));
 }
 
+TEST_F(Requests, APhysicalCompactionShortensNoLease) {
+  pb::LeaseGrantRequest grant;
+  grant.set_ttl(600);
+  call<pb::LeaseGrantResponse>("etcdserverpb.Lease/LeaseGrant", grant);
+  server.node.tick(1s);
+  pb::TxnRequest txn;
+  for (int i = 0; i < 100; ++i) txn.add_success()->mutable_request_put()->set_key(std::to_string(i));
+  for (int i = 0; i < 60; ++i) call<pb::TxnResponse>("etcdserverpb.KV/Txn", txn);
+  grant.set_ttl(1);  // a second after the last tick
+  put("leased", "v", call<pb::LeaseGrantResponse>("etcdserverpb.Lease/LeaseGrant", grant).id());
+  pb::CompactionRequest request;
+  request.set_revision(61);
+  request.set_physical(true);
+  call<pb::CompactionResponse>("etcdserverpb.KV/Compact", request);
+  server.node.tick(1s);
+  EXPECT_EQ(get("leased").count(), 1);
+  server.node.tick(1s);
+  EXPECT_EQ(get("leased").count(), 0);
+}
+
 TEST_F(Requests, UnknownAlarmsAreRefused) {
   pb::AlarmRequest request;
   request.set_action(static_cast<pb::AlarmRequest::AlarmAction>(3));
@@ -72,17 +92,16 @@ TEST_F(Requests, ALearnerServesLikeAFollower) {
   EXPECT_EQ(get("k").count(), 1);
 }
 
-// The members of the fake node, but this one has not published its name.
 class JoiningLearner : public Requests {
  protected:
-  JoiningLearner() { server.node.join_as_learner(NodeId(2)); }
+  JoiningLearner() { server.node.join_as_learner(NodeId(4)); }
 };
 
 TEST_F(JoiningLearner, SendsEachClientAwayWithItsOwnCode) {
   pb::RangeRequest request;  // as a put, too
   request.set_key("k");
   const std::string text = ": etcdserver: rpc not supported for learner";
-  for (const char* method : {"etcdserverpb.KV/Put", "etcdserverpb.KV/Range", "etcdserverpb.Watch/Watch"}) {
+  for (const char* method : {"etcdserverpb.KV/Put", "etcdserverpb.Watch/Watch"}) {
     EXPECT_EQ(failure(method, request), "14" + text);
     for (const auto& [version, code] : {std::pair("3.4", "14"), {"3.5", "14"}, {"3.6", "9"}, {"3.10", "9"}})
       EXPECT_EQ(failure(method, request, {{"client-api-version", version}}), code + text) << version;
@@ -90,7 +109,15 @@ TEST_F(JoiningLearner, SendsEachClientAwayWithItsOwnCode) {
   request.set_serializable(true);
   call<pb::RangeResponse>("etcdserverpb.KV/Range", request);
   call<pb::StatusResponse>("etcdserverpb.Maintenance/Status", pb::StatusRequest());
-  server.node.publish(NodeId(2), {"two", {}, {}});
+  server.node.publish(NodeId(4), {"four", {}, {}});
+  put("k", "v");
+}
+
+TEST_F(JoiningLearner, SendsOnlyGoClientsAwayBeforeItKnowsItsRole) {
+  server.node.learner = false;
+  pb::PutRequest request;
+  request.set_key("k");
+  EXPECT_THAT(failure("etcdserverpb.KV/Put", request, {{"client-api-version", "3.7"}}), StartsWith("9: "));
   put("k", "v");
 }
 

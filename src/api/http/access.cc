@@ -119,7 +119,7 @@ std::string Access::stranger(const Exchange& exchange, Stake stake) const {
   if (stake == Stake::answer) {  // the browser keeps it from every origin but that of the address
     const auto host = exchange.header("host");
     if (exchange.secure() || !site.empty() || !may_be_rebound(host)) return {};
-    if (!origin.empty() && authority_of(origin) != host) return {};
+    if (!origin.empty() && origin != unnamed_page && authority_of(origin) != host) return {};
     page = "http://" + std::string(host);
   } else {
     if (origin.empty() && site == "none") return {};  // a person typed the address

@@ -220,6 +220,13 @@ constexpr PageCommand page_commands[] = {
     {"zabstate", "zabstate", &json_state},
 };
 
+http::Stake stake_of(std::string_view path) {
+  const auto name = path.substr(path.rfind('/') + 1);
+  if (name.ends_with("_reset") || name.ends_with("crst") || name.ends_with("srst"))
+    return http::Stake::effect;
+  return name == "ruok" ? http::Stake::nothing : http::Stake::answer;
+}
+
 std::string command_list() {
   std::string out;
   for (const auto& command : page_commands)
@@ -232,6 +239,7 @@ std::string command_list() {
 void AdminPages::handle(http::Exchange& exchange) {
   constexpr std::string_view plain = "text/plain; charset=utf-8";
   auto path = exchange.path();
+  if (access_.answered(exchange, stake_of(path))) return;
   if (exchange.method() != "GET" && exchange.method() != "HEAD")
     return answer_page(exchange, 405, plain, "Method Not Allowed\n");
   if (path == "/metrics")
