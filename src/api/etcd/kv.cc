@@ -88,18 +88,6 @@ void forget_values(pb::TxnRequest& txn) {
   }
 }
 
-std::shared_ptr<Portions> portions_of(Core& core, const pb::TxnRequest& request) {
-  return std::make_shared<Portions>(moment_of(core, true), request);
-}
-
-std::shared_ptr<Portions> portions_of(Core& core, const pb::RangeRequest& request) {
-  if (request.limit() <= 0 && !request.count_only())
-    return std::make_shared<Portions>(moment_of(core, true), request);
-  pb::RangeRequest counting = request;  // a page does not read the keys behind it
-  counting.set_count_only(true);
-  return std::make_shared<Portions>(moment_of(core, true), request, core.model().begin_range(counting));
-}
-
 bool fits(const http::Call& call, const Result& result) {
   return result.error != Error::too_large && call.backlog().takes(result.body.size());
 }
@@ -137,7 +125,7 @@ template <class Request>
 void KvService::read_in_portions(const CallPtr& call, const Request& request) {
   core_.settled(call, [this, request](const CallPtr& ready) {
     if (refuses(*ready, request)) return;
-    answer_read(core_, ready, portions_of(core_, request));
+    answer_read(core_, ready, std::make_shared<Portions>(moment_of(core_, true), request));
   });
 }
 

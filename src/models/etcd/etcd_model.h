@@ -31,6 +31,10 @@ class LeaseTimeToLiveRequest;
 class HashKVRequest;
 }  // namespace etcdserverpb
 
+namespace quorate::storage {
+class Census;
+}  // namespace quorate::storage
+
 namespace quorate::models::etcd {
 
 enum class Op : std::uint8_t {
@@ -234,6 +238,8 @@ class EtcdModel : public Model {
   virtual Result read_txn(const etcdserverpb::TxnRequest& request) = 0;
   // range() and read_txn() where they are little work; else the work, to be done where nobody waits for it.
   virtual Reading begin_range(const etcdserverpb::RangeRequest& request) { return range(request); }
+  // For readers of the engine's snapshots, which count keys by it.
+  [[nodiscard]] virtual std::shared_ptr<storage::Census> census() const = 0;
   virtual Reading begin_read_txn(const etcdserverpb::TxnRequest& request) { return read_txn(request); }
   virtual Result lease_time_to_live(const etcdserverpb::LeaseTimeToLiveRequest& request) = 0;
   virtual Result lease_leases() = 0;

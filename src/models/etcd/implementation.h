@@ -57,6 +57,7 @@ class Implementation final : public EtcdModel {
   Bytes query(const Bytes& request) override;
   Result range(const etcdserverpb::RangeRequest& request) override;
   Reading begin_range(const etcdserverpb::RangeRequest& request) override;
+  [[nodiscard]] std::shared_ptr<storage::Census> census() const override { return census_; }
   Result range_part(const etcdserverpb::RangeRequest& request, RangeCursor& cursor,
                     std::size_t max_bytes) override;
   Result read_txn(const etcdserverpb::TxnRequest& request) override;

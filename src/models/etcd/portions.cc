@@ -170,8 +170,8 @@ class Portions::Plan {
   std::vector<std::string_view> puts_;
 };
 
-Portions::Portions(Moment moment, const RangeRequest& request, std::optional<Reading> count)
-    : moment_(std::move(moment)), revision_(moment_.revision), count_(std::move(count)) {
+Portions::Portions(Moment moment, const RangeRequest& request)
+    : moment_(std::move(moment)), revision_(moment_.revision) {
   Plan(*this, revision_).range(request);
 }
 
@@ -220,7 +220,7 @@ bool Portions::measure(std::size_t sort_bytes) {
     sorted_bytes_ += item.records->sorted_bytes();
     if (!item.counted) continue;
     wire::append_int(item.text, more_field, item.records->more() ? 1 : 0);
-    wire::append_int(item.text, count_field, count(*item.records));
+    wire::append_int(item.text, count_field, item.records->count());
   }
   if (obstacle_ == Obstacle::none) add_sizes();
   return true;
@@ -228,13 +228,6 @@ bool Portions::measure(std::size_t sort_bytes) {
 
 void Portions::close_cursor() {
   if (at_ < items_.size() && items_[at_].records) items_[at_].records->close_cursor();
-}
-
-std::int64_t Portions::count(const Records& records) {
-  if (!count_) return records.count();
-  auto* later = std::get_if<LongRead>(&*count_);
-  const Result counted = later != nullptr ? (*later)() : std::get<Result>(*count_);
-  return number_in(counted.body.view(), count_field);
 }
 
 // From the end, since a field tells the size of what follows.

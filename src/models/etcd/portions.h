@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,6 +23,7 @@ struct Moment {
   std::int64_t revision = 0;
   std::int64_t compacted = 0;
   bool settled = false;  // no command was half done
+  std::shared_ptr<storage::Census> census{};
 };
 
 class Records;
@@ -40,8 +40,7 @@ class Portions {
   };
 
   // Of a read: the body that range() or read_txn() gives at that moment.
-  // `count`, if given, is the model's own count of the range at that moment, which costs less.
-  Portions(Moment moment, const etcdserverpb::RangeRequest& request, std::optional<Reading> count = {});
+  Portions(Moment moment, const etcdserverpb::RangeRequest& request);
   Portions(Moment moment, const etcdserverpb::TxnRequest& request);
   // Of a write that was carried out before the moment. The records are read from history: `done.body` may
   // lack them.
@@ -71,13 +70,11 @@ class Portions {
   struct Item;
   class Plan;
 
-  std::int64_t count(const Records& records);
   void add_sizes();
 
   Moment moment_;
   std::int64_t revision_;
   std::unique_ptr<etcdserverpb::TxnRequest> unplanned_;  // comparing takes time, so measure() does it
-  std::optional<Reading> count_;
   std::vector<Item> items_;
   std::size_t at_ = 0;  // the item that is being measured, or given
   std::size_t size_ = 0;
