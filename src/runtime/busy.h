@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <utility>
 
 #include "core/excuse.h"
 #include "core/ids.h"
@@ -22,25 +23,31 @@ class Busy {
   static constexpr Duration long_turn = 20ms;
   static constexpr Duration behind_a_long_turn = 1s;
 
-  void next_turn() {
+  // The time that this node is still busy, if its peers were told a longer one in the turn that has ended.
+  [[nodiscard]] std::optional<Duration> next_turn(Instant now) {
     bytes_ = 0;
     begun_.reset();
+    if (!std::exchange(told_, false)) return std::nullopt;
+    own_ = std::max(own_, now + behind_a_long_turn);
+    return own_ - now;
   }
   // This node is about to handle so many bytes. True if it is to look().
   [[nodiscard]] bool weigh(std::size_t bytes) { return (bytes_ += bytes) >= many_bytes; }
-  // For how long this node is busy, if its peers are to be told.
+  // What its peers are to be told, once a turn. That is the longest time, because a link may take no second
+  // word before the turn is over.
   [[nodiscard]] std::optional<Duration> look(Instant now) {
     if (!begun_) begun_ = now;
     Duration time = now - *begun_ >= long_turn ? behind_a_long_turn : Duration();
     if (bytes_ >= many_bytes) time = std::max(time, a_mib * static_cast<std::int64_t>(bytes_ >> 20U));
     time = std::min(time, Excuse::longest);
-    if (time == Duration() || now + time * 3 / 4 <= own_) return std::nullopt;
-    own_ = now + time;
-    return time;
+    if (time == Duration()) return std::nullopt;
+    own_ = std::max(own_, now + time);
+    if (std::exchange(told_, true)) return std::nullopt;
+    return Excuse::longest;
   }
 
   void told(NodeId peer, Duration time, Instant now) {
-    peers_[peer] = std::max(peers_[peer], now + std::clamp(time, Duration(), Excuse::longest));
+    peers_[peer] = now + std::clamp(time, Duration(), Excuse::longest);
   }
   void gone(NodeId peer) { peers_.erase(peer); }  // a process that has ended is not waited for
 
@@ -55,6 +62,7 @@ class Busy {
  private:
   std::size_t bytes_ = 0;         // of this turn
   std::optional<Instant> begun_;  // its first look
+  bool told_ = false;             // in this turn
   Instant own_;                   // until when
   std::map<NodeId, Instant> peers_;
 };

@@ -289,7 +289,7 @@ void Node::flush_states() {
 // seen before the time-out that it would have prevented.
 void Node::wait_for_input() {
   int taken = 0;
-  load_.next_turn();
+  if (const auto rest = load_.next_turn(now())) tell_busy_for(*rest);
   if (!busy_) {
     const auto next = timers_.next();
     taken += static_cast<int>(next ? context_.run_one_until(to_steady(*next)) : context_.run_one());

@@ -168,6 +168,7 @@ class Node final : private net::PeersHandler {
   [[nodiscard]] std::optional<std::string> misfit(NodeId peer, const net::Hosted& theirs) const override;
   void met(NodeId peer, const net::Hosted& theirs) override;
   // node_busy.cc
+  void tell_busy_for(Duration time);
   void note_frame(NodeId from, KeyspaceId keyspace, const Bytes& frame);
   void connection_changed(NodeId peer, bool connected) override;
   // node_keys.cc

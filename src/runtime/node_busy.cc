@@ -26,9 +26,11 @@ void Node::weigh(std::size_t bytes) {
 
 // At once: the end of the turn may be too late, and what is sent later waits behind the large frames.
 void Node::tell_if_busy() {
-  const auto time = load_.look(now());
-  if (!time) return;
-  const Bytes word = codec::encode(*time);
+  if (const auto time = load_.look(now())) tell_busy_for(*time);
+}
+
+void Node::tell_busy_for(Duration time) {
+  const Bytes word = codec::encode(time);
   for (const auto& peer : peers_.status()) {
     if (peer.connected) peers_.send(peer.id, busy_id(), word);
   }

@@ -107,7 +107,8 @@ void stream_answer(Core& core, const CallPtr& call, std::shared_ptr<Portions> an
 
 models::etcd::Moment moment_of(Core& core, bool settled) {
   const auto now = core.model().statistics();
-  return {core.backend().engine().snapshot(), now.revision, now.compact_revision, settled, core.model().census()};
+  return {core.backend().engine().snapshot(), now.revision, now.compact_revision, settled,
+          core.model().census()};
 }
 
 void answer_read(Core& core, const CallPtr& call, std::shared_ptr<Portions> answer) {

@@ -136,7 +136,9 @@ std::int64_t Records::count() const {
     counting.set_revision(revision);
     counting.set_count_only(true);
     std::string body;
-    read_range(counting, View{*moment_.rows, moment_.revision, moment_.compacted, nullptr, moment_.settled, moment_.census.get()},
+    read_range(counting,
+               View{*moment_.rows, moment_.revision, moment_.compacted, nullptr, moment_.settled,
+                    moment_.census.get()},
                body);
     for (wire::Fields fields(body); fields.next();) keys += fields.integer();  // its one field
   }
