@@ -196,6 +196,9 @@ void Keyspace::flush_later(Index upto) {
 }
 
 void Keyspace::tend() {
+  constexpr std::size_t large_request = 4U << 20U;
+  constexpr std::size_t until_next_time = 16U << 20U;  // lasts longer than from one call to the next
+  if (largest_request_ > large_request) node_.weigh(until_next_time + largest_request_);
   if (const auto broken = replica_->check_invariants()) return halt("an invariant is broken: " + *broken);
   if (flush_due_ && !replica_->settled()) return;
   if (const auto upto = flush_due_) return flush_state(*upto);

@@ -89,6 +89,10 @@ class Keyspace final : public Participant, private replica::Host {
   // Called on each change of leader, from within the replica: it must not wait for anything.
   void on_leader_changed(std::function<void()> call) { leader_observer_ = std::move(call); }
 
+  // The limit of a request, and so of a row. Nobody knows before a read whether it meets a large row: where
+  // there may be any, this node always says that it is busy (busy.h).
+  void allow_requests_of(std::size_t bytes) { largest_request_ = bytes; }
+
   // For the node.
   void start() override;
   void receive(NodeId from, const Bytes& frame) override;
@@ -135,6 +139,7 @@ class Keyspace final : public Participant, private replica::Host {
   std::optional<Index> flush_due_;  // put off, for lack of space
   bool flush_waits_ = false;
   bool learner_ = false;
+  std::size_t largest_request_ = 0;
 };
 
 }  // namespace quorate::runtime
