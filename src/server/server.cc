@@ -298,6 +298,8 @@ std::expected<Exit, std::string> run_checked(const Config& config) {
   std::vector<std::unique_ptr<Service>> keyspaces;
   std::size_t not_ready = config.keyspaces.size();
   for (const auto& keyspace : config.keyspaces) {
+    const auto largest = std::max(keyspace.max_request_bytes, keyspace.zookeeper.max_request_bytes);
+    (*node)->keyspace(keyspace.name)->allow_requests_of(largest);
     keyspaces.push_back((*find_data_model(keyspace.model))
                             ->serve({.node = **node,
                                      .keyspace = *(*node)->keyspace(keyspace.name),
