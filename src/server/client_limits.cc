@@ -83,7 +83,7 @@ std::expected<GivenLimits, std::string> parse_limits(const std::string& list) {
 ClientLimits client_limits(const GivenLimits& given, uint64_t answer_bytes) {
   ClientLimits limits{.port = {},
                       .unread_answers = answer_bytes,
-                      .sort_memory = answer_bytes / 2,
+                      .sort_memory = answer_bytes,
                       .watchers_per_stream = 1'000'000};
   http::Limits& port = limits.port;
   port.configurable = true;

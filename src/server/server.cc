@@ -88,8 +88,11 @@ std::expected<runtime::KeyspaceConfig, std::string> keyspace_config(const Keyspa
   out.settings.keep_bytes = budget.kept_log;
   out.replica.flush_after_bytes = budget.unflushed;
   // The API makes clients wait before these two refuse them.
-  out.replica.max_pending_bytes = std::max(budget.requests, 2 * keyspace.max_request_bytes);
-  out.replica.max_pending += client_limits(keyspace.limits, budget.answers).port.max_calls;
+  // Requests up to 1 KiB never wait, so there must be room for one of each call.
+  const std::size_t calls = client_limits(keyspace.limits, budget.answers).port.max_calls;
+  const std::size_t small = keyspace.model == "etcd" ? (calls << 10U) + budget.requests / 4 : 0;
+  out.replica.max_pending_bytes = std::max({budget.requests, 2 * keyspace.max_request_bytes, small});
+  out.replica.max_pending += calls;
   out.storage.open_files = open_files;
   out.storage.cache_bytes = keyspace.cache_bytes != 0 ? keyspace.cache_bytes : budget.cache;
   return out;

@@ -109,7 +109,6 @@ class Contender final : public http::CallStream {
 
   // Waits for the key created last before ours: so each departure wakes one contender, not all.
   void wait() {
-    call_->release_request();
     stop_watching();
     pb::RangeRequest before = all_of(prefix_of(contest_.name));
     if (auto why = core_.callers.objection(user_, before))

@@ -15,6 +15,7 @@ Core::Core(boost::asio::io_context& io, Backend& backend, Settings settings)
       backend_(&backend),
       settings_(std::move(settings)),
       random_(std::random_device{}()),
+      room_timer_(io),
       aside_(io, settings_.elsewhere) {}
 
 Front Core::front(std::int64_t revision) const {
@@ -103,6 +104,25 @@ bool Core::still_admitted(http::Call& call) {
   if (refused.ok()) return true;
   call.finish(std::move(refused));
   return false;
+}
+
+void Core::when_room(CallPtr call, std::move_only_function<void(bool)> go_on) {
+  if (!call->open()) return;
+  if (!call->backlog().flooded()) return go_on(false);
+  call->struck(limit::crowded);
+  without_room_.emplace_back(std::move(call), std::move(go_on));
+  if (without_room_.size() == 1) look_for_room();
+}
+
+void Core::look_for_room() {
+  room_timer_.expires_after(std::chrono::milliseconds(50));
+  room_timer_.async_wait([this](const auto& cancelled) {
+    if (cancelled) return;
+    bool forced = true;
+    for (auto& [call, go_on] : std::exchange(without_room_, {})) {
+      if (call->open()) std::exchange(forced, false) ? go_on(true) : when_room(call, std::move(go_on));
+    }
+  });
 }
 
 void Core::read_failed(http::Call& call, replica::Failure why) {

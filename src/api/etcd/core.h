@@ -2,12 +2,14 @@
 #pragma once
 
 #include <algorithm>
+#include <deque>
 #include <optional>
 #include <random>
 #include <string>
 #include <vector>
 
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <google/protobuf/message_lite.h>
 
 #include "api/etcd/aside.h"
@@ -103,6 +105,17 @@ class Core {
     });
   }
 
+  // Runs `go_on` once unread answers do not flood the memory. While they do, one call goes on now and then,
+  // so that none waits for ever: `go_on` is told if it is that one.
+  void when_room(CallPtr call, std::move_only_function<void(bool forced)> go_on);
+  // linearizable(), for an answer that may be large and is built whole.
+  template <class F>
+  void linearizable_with_room(CallPtr call, F read) {
+    linearizable(std::move(call), [this, read = std::move(read)](const CallPtr& ready) {
+      when_room(ready, [this, ready, read](bool) { settled(ready, read); });
+    });
+  }
+
   void read_failed(http::Call& call, replica::Failure why);
 
   Callers callers;
@@ -135,11 +148,15 @@ class Core {
   std::optional<Bytes> command_of(http::Call& call, models::etcd::Op op, Message request);
   std::optional<models::etcd::Result> result_of(http::Call& call, const replica::Outcome<Bytes>& outcome);
 
+  void look_for_room();
+
   boost::asio::io_context* io_;
   Backend* backend_;
   Settings settings_;
   std::mt19937_64 random_;
   bool raising_ = false;
+  std::deque<std::pair<CallPtr, std::move_only_function<void(bool)>>> without_room_;
+  boost::asio::steady_timer room_timer_;
   Aside aside_;
 };
 

@@ -211,7 +211,11 @@ void KvService::range_stream(CallPtr call, const Message& message) {
 void KvService::put(CallPtr call, Message message) {
   if (!parse(*call, message, put_)) return;
   if (Status bad = validate(put_); !bad.ok()) return call->finish(std::move(bad));
-  core_.propose_growth(std::move(call), Op::put, std::move(message));
+  if (!put_.prev_kv()) return core_.propose_growth(std::move(call), Op::put, std::move(message));
+  pb::PutRequest keyed;
+  keyed.set_key(put_.key());
+  if (core_.has_room(call, message.size()))
+    write(std::move(call), Op::put, std::move(message), std::move(keyed));
 }
 
 void KvService::delete_range(CallPtr call, Message message) {

@@ -34,20 +34,36 @@ class PortionStream final : public http::CallStream {
   void writable() override {
     if (busy_ || !call_->has_room()) return;
     busy_ = true;
-    // The size is chosen when it is this call's turn. Each takes a part of the memory that is left then, so
-    // any number of calls fit.
-    const auto most = std::make_shared<std::size_t>();
-    core_.aside().run([answer = answer_, most] { return answer->next(usual_portion, *most); },
-                      [this, call = CallPtr(call_)](std::string portion) {
-                        if (call->open()) send(std::move(portion));
-                      },
-                      [call = CallPtr(call_), most] {
-                        if (call->open()) *most = std::max(call->backlog().room() / 8, least_portion);
-                        return call->open();
-                      });
+    read_portion();
   }
 
  private:
+  // The size is chosen when it is this call's turn. Each takes a part of the memory that is left then.
+  void read_portion() {
+    const auto most = std::make_shared<std::size_t>();
+    core_.aside().run([answer = answer_, most] { return answer->next(usual_portion, *most); },
+                      [this, call = CallPtr(call_)](std::string portion) {
+                        if (!call->open()) return;
+                        admitted_ = true;
+                        send(std::move(portion));
+                      },
+                      [this, call = CallPtr(call_), most] {
+                        if (!call->open() || must_wait()) return false;
+                        *most = std::max(call->backlog().room() / 8, least_portion);
+                        return true;
+                      });
+  }
+
+  // Thousands of least portions are too much as well. An answer that has begun goes on, and makes room.
+  bool must_wait() {
+    if (admitted_ || !call_->backlog().flooded()) return false;
+    core_.when_room(CallPtr(call_), [this](bool forced) {
+      admitted_ = forced;
+      read_portion();
+    });
+    return true;
+  }
+
   void begin() {
     if (answer_->obstacle() != Portions::Obstacle::none) return call_->finish(refusal());
     if (sorting_.asked()) sorting_.keep(answer_->sorted_bytes());
@@ -92,6 +108,7 @@ class PortionStream final : public http::CallStream {
   std::shared_ptr<Portions> answer_;
   http::Allowance::Share sorting_;
   bool written_;
+  bool admitted_ = false;
   bool busy_ = true;  // another thread has the answer, or it is not measured yet
 };
 
@@ -100,7 +117,6 @@ void stream_answer(Core& core, const CallPtr& call, std::shared_ptr<Portions> an
   PortionStream& started = *stream;
   call->attach(std::move(stream));
   if (call->open()) started.measure();
-  call->release_request();
 }
 
 }  // namespace

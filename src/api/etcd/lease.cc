@@ -94,7 +94,7 @@ void LeaseService::add_to(Router& router) {
       [this](CallPtr call, const Message& m) { time_to_live(std::move(call), m); });
   router.unary<pb::LeaseLeasesRequest, pb::LeaseLeasesResponse>(
       "/etcdserverpb.Lease/LeaseLeases", [this](CallPtr call, const Message&) {
-        core_.linearizable(std::move(call), [this](const CallPtr& ready) {
+        core_.linearizable_with_room(std::move(call), [this](const CallPtr& ready) {
           if (core_.callers.refuses(*ready, core_.backend().engine())) return;
           core_.answer(*ready, core_.model().lease_leases());
         });
@@ -120,9 +120,9 @@ void LeaseService::grant(CallPtr call, const Message& message) {
 }
 
 void LeaseService::time_to_live(CallPtr call, const Message& message) {
-  auto request = std::make_unique<pb::LeaseTimeToLiveRequest>();
+  auto request = std::make_shared<pb::LeaseTimeToLiveRequest>();
   if (!parse(*call, message, *request)) return;
-  core_.linearizable(std::move(call), [this, request = std::move(request)](const CallPtr& ready) {
+  const auto read = [this, request](const CallPtr& ready) {
     if (core_.callers.refuses(*ready, *request, core_.backend().engine())) return;
     auto result = core_.model().lease_time_to_live(*request);
     if (result.error == models::etcd::Error::lease_not_found) {  // told by a TTL of -1
@@ -133,7 +133,9 @@ void LeaseService::time_to_live(CallPtr call, const Message& message) {
       return Core::reply(*ready, response);
     }
     core_.answer(*ready, std::move(result));
-  });
+  };
+  request->keys() ? core_.linearizable_with_room(std::move(call), read)
+                  : core_.linearizable(std::move(call), read);
 }
 
 }  // namespace quorate::api::etcd

@@ -196,6 +196,19 @@ TEST_F(LargeAnswers, DoNotWaitForClientsThatDoNotRead) {
   EXPECT_LT(unread(), 2 * room + calls.size() * 100'000);
 }
 
+TEST_F(LargeAnswers, OfThousandsThatAreNotReadAreBoundedTogether) {
+  Http2Client deaf(server.io, server.listener.port(), 0);
+  all.clear_range_end();
+  all.set_key("k10");
+  const Log log;
+  for (int i = 0; i < 1'000; ++i) deaf.call("/etcdserverpb.KV/Range", all.SerializeAsString());
+  EXPECT_TRUE(deaf.until([&] { return log.text().contains(limit::crowded.what) && unread() > 2 * room; }));
+  EXPECT_EQ(get("none").count(), 0);
+  int turns = 0;
+  deaf.until([&] { return ++turns > 300; });
+  EXPECT_LT(unread(), 30 * room);  // a portion for each would be 64 times
+}
+
 TEST_F(LargeAnswers, AreOfOneMomentWhateverHappensMeanwhile) {
   Http2Client slow(server.io, server.listener.port());
   const auto id = slow.call("/etcdserverpb.KV/Range", all.SerializeAsString());
@@ -266,6 +279,7 @@ TEST_F(LargeAnswers, OfAWriteAreGivenThoughThereIsNoRoom) {
   const auto deleted = call<pb::DeleteRangeResponse>("etcdserverpb.KV/DeleteRange", request);
   EXPECT_EQ(deleted.deleted(), keys);
   EXPECT_EQ(deleted.prev_kvs_size(), keys);
+  call<pb::LeaseLeasesResponse>("etcdserverpb.Lease/LeaseLeases", pb::LeaseLeasesRequest());
 }
 
 // The model keeps 64 MiB of a result.

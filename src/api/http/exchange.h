@@ -21,6 +21,7 @@
 
 #include <boost/smart_ptr/intrusive_ptr.hpp>
 
+#include "api/http/allowance.h"
 #include "api/http/strikes.h"
 #include "core/bytes.h"
 
@@ -102,6 +103,7 @@ struct Backlog : std::enable_shared_from_this<Backlog> {
   [[nodiscard]] bool takes(std::size_t more) const {
     return more <= tiny || bytes + more <= (more <= small ? 2 * limit : limit);
   }
+  [[nodiscard]] bool flooded() const { return bytes > 2 * limit; }  // even portions have to wait
   [[nodiscard]] std::size_t room() const { return full() ? 0 : limit - bytes; }
 };
 
@@ -136,6 +138,8 @@ class Exchange {
   // Makes the client wait with the rest of its request. What is on its way still arrives: a window of it.
   virtual void pause_reading() {}
   virtual void resume_reading() {}
+  // For large requests that arrive on this connection at once, where there can be several.
+  [[nodiscard]] virtual Allowance* uploads() { return nullptr; }
   // The response has an end, which the client waits for: if it takes nothing, it is cut off in time.
   void expect_reader() { reader_expected_ = true; }
   virtual void struck(const Limit&) {}  // tells the log that the client has met a limit

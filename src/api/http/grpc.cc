@@ -78,13 +78,13 @@ class GrpcCall final : public Call {
  private:
   std::size_t hear(std::string_view data) override {
     const std::size_t size = data.size();
-    auto message = deframer_.next(data);
+    auto message = deframer_.next(data, most_partial());
     if (deframer_.problem() != Deframer::Problem::none) {
       reject();
     } else if (message) {
       take(std::move(*message));
     } else if (!method().client_streams && !request_) {
-      expect_upload(deframer_.announced());
+      expect_upload(deframer_.announced(), deadline_);
     }
     return size - data.size();
   }
@@ -201,7 +201,7 @@ std::string percent_encode(std::string_view message) {
 
 std::uint64_t Deframer::announced() const { return buffer_.size() < prefix ? 0 : length_at(buffer_); }
 
-std::optional<Message> Deframer::next(std::string_view& data) {
+std::optional<Message> Deframer::next(std::string_view& data, std::size_t most_partial) {
   if (buffer_.empty() && data.size() >= prefix && data[0] == 0 && length_at(data) <= host_->max_message &&
       data.size() - prefix >= length_at(data)) {  // a whole message at once: the usual case
     const std::size_t size = prefix + length_at(data);
@@ -221,7 +221,7 @@ std::optional<Message> Deframer::next(std::string_view& data) {
   // The announced length is not trusted with memory: the buffer grows with what has arrived.
   const std::size_t size = prefix + announced();
   const std::size_t n = std::min(size - buffer_.size(), data.size());
-  if (host_->partial + n > host_->max_partial) {
+  if (host_->partial + n > most_partial) {
     problem_ = Problem::no_memory;
     return std::nullopt;
   }

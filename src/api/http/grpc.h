@@ -27,7 +27,8 @@ class Deframer {
   Deframer& operator=(const Deframer&) = delete;
 
   // Takes from the front of `data`; a whole message, or nothing and all of `data` taken.
-  std::optional<Message> next(std::string_view& data);
+  std::optional<Message> next(std::string_view& data) { return next(data, host_->max_partial); }
+  std::optional<Message> next(std::string_view& data, std::size_t most_partial);
   [[nodiscard]] Problem problem() const { return problem_; }
   [[nodiscard]] bool midway() const { return !buffer_.empty(); }
   [[nodiscard]] std::uint64_t announced() const;  // length of the message that was begun; 0: not known yet

@@ -140,7 +140,7 @@ TEST(Grpc, BytesOfBegunMessagesAreBounded) {
   std::vector<std::int32_t> streams;
   for (int i = 0; i < 4; ++i) {
     streams.push_back(client.open_call("/t/Echo"));
-    client.send(streams.back(), std::string("\0\0\1\0\0", 5) + std::string(30'000, 'p'));
+    client.send(streams.back(), std::string("\0\0\0\xEA\x60", 5) + std::string(30'000, 'p'));
   }
   const auto refused = [&] {
     return std::ranges::count_if(streams,

@@ -46,6 +46,7 @@ class Http2Session final : public Session {
   Hub& hub_;
   Connection& connection_;
   nghttp2_session* session_ = nullptr;
+  Allowance uploads_{hub_.limits.connection_window};  // a client that freezes holds no more of all uploads
   std::vector<std::unique_ptr<Http2Stream>> streams_;
   Http2Stream* latest_ = nullptr;      // that nghttp2 called about
   std::vector<Http2Stream*> to_tell_;  // writable again; told once the output of the turn is framed

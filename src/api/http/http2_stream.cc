@@ -170,6 +170,8 @@ void Http2Stream::give_window() {
   nghttp2_session_consume_stream(session_->session_, id_, std::exchange(owed_, 0));
 }
 
+Allowance* Http2Stream::uploads() { return session_ != nullptr ? &session_->uploads_ : nullptr; }
+
 void Http2Stream::struck(const Limit& limit) {
   if (session_ != nullptr) session_->connection_.struck(limit);
 }

@@ -31,6 +31,7 @@ class Http2Stream final : public Exchange {
   void set_deadline(Clock::time_point at) override;
   void pause_reading() override { paused_ = true; }
   void resume_reading() override;
+  [[nodiscard]] Allowance* uploads() override;
   void struck(const Limit& limit) override;
 
  private:

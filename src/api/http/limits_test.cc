@@ -106,6 +106,26 @@ TEST(Waiting, LargeRequestsTakeTurns) {
   EXPECT_EQ(server.echo.partial + server.echo.uploads.used() + server.echo.requests.used(), 0U);
 }
 
+TEST(Waiting, AFrozenClientHoldsUpNoOtherUpload) {
+  EchoServer server(Limits{.connection_window = 1'000'000});
+  server.echo.uploads.limit = 2'000'000;
+  Http2Client frozen(server.io, server.port());
+  const std::string request(500'000, 's');
+  for (int i = 0; i < 10; ++i)
+    frozen.send(frozen.open_call("/t/Echo"), Http2Client::frame(request).substr(0, 100));
+  ASSERT_TRUE(frozen.until([&] { return server.echo.partial == 950; }));
+  Http2Client other(server.io, server.port());
+  EXPECT_EQ(other.unary("/t/Echo", request).grpc_status(), "0");
+}
+
+TEST(Waiting, AnEndlessCallKeepsNoShareOfRequests) {
+  EchoServer server;
+  Http2Client deaf(server.io, server.port(), 0);
+  deaf.call("/t/Flood", std::string(5'000, 'r'));
+  ASSERT_TRUE(deaf.until([&] { return server.echo.flooded != 0; }));
+  EXPECT_EQ(server.echo.requests.used(), 0U);
+}
+
 TEST(Waiting, AStalledUploadHoldsUpNoOrdinaryRequest) {
   EchoServer server;
   server.echo.uploads.limit = server.echo.requests.limit = 1'000'000;

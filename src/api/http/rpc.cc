@@ -1,5 +1,6 @@
 #include "api/http/rpc.h"
 
+#include <algorithm>
 #include <vector>
 
 namespace quorate::http {
@@ -39,6 +40,7 @@ void Call::settle(Code code) {
   host_->handled(*method_, code, Clock::now() - began_);
   host_->partial -= std::exchange(partial_, 0);
   upload_.release();
+  own_upload_.release();
   share_.release();
 }
 
@@ -103,9 +105,14 @@ void Call::resume() {
   if (std::exchange(end_due_, false)) hear_end();
 }
 
+// New calls are refused first. A stream, or an upload that had its turn, has more to lose.
+std::size_t Call::most_partial() const {
+  return method_->client_streams || uploading_ ? 2 * host_->max_partial : host_->max_partial;
+}
+
 bool Call::count() {
   const std::size_t now = unheard_.size() + held_;
-  if (now > partial_ && host_->partial + (now - partial_) > host_->max_partial) {
+  if (now > partial_ && host_->partial + (now - partial_) > most_partial()) {
     refuse_arriving();
     return false;
   }
@@ -123,14 +130,34 @@ void Call::refuse_arriving() {
   finish({Code::resource_exhausted, "too many request bytes are arriving at once"});
 }
 
-void Call::expect_upload(std::size_t bytes) {
+void Call::expect_upload(std::size_t bytes, Clock::time_point deadline) {
   constexpr std::size_t sent_ahead = 64U << 10U;  // Limits::first_window: it comes anyway
   if (bytes < sent_ahead || upload_.asked()) return;
-  if (!upload_.ask(host_->uploads, bytes, [this] { resume(); })) pause();
+  const auto next = [this, bytes, deadline] {
+    if (ask_upload(bytes, deadline)) begin_upload(deadline);
+  };
+  Allowance* own = exchange_->uploads();
+  uploading_ = (own == nullptr || own_upload_.ask(*own, bytes, next)) && ask_upload(bytes, deadline);
+  if (uploading_) return;
+  set_deadline(deadline);
+  pause();
+}
+
+bool Call::ask_upload(std::size_t bytes, Clock::time_point deadline) {
+  if (upload_.ask(host_->uploads, bytes, [this, deadline] { begin_upload(deadline); })) return true;
+  struck(limit::uploads);
+  return false;
+}
+
+void Call::begin_upload(Clock::time_point deadline) {
+  uploading_ = true;
+  set_deadline(std::min(deadline, Clock::now() + host_->request_timeout));
+  resume();
 }
 
 void Call::attach(std::unique_ptr<CallStream> stream) {
   if (open()) stream_ = std::move(stream);
+  share_.release();  // such a call may last for ever
 }
 
 // Keeps what a client says before its stream may be opened.
@@ -171,6 +198,7 @@ void Call::start(Message message) {
   held_ = 0;
   count();
   upload_.release();
+  own_upload_.release();
   if (!host_->awaits(*this)) return run(std::move(message));
   host_->await(CallPtr(this), [this, message = std::move(message)]() mutable { run(std::move(message)); });
 }

@@ -133,8 +133,6 @@ class Call : public Receiver {
   // Makes the client of a stream wait. A few messages may still come before it does.
   void pause();
   void resume();  // messages may come from within
-  // The request takes no memory any more, though the call goes on: other requests need not wait for it.
-  void release_request() { share_.release(); }
 
   // One message: `front` (at most 60 bytes) and `body` together. Ignored when not open.
   virtual void send(std::string_view front, Bytes body) = 0;
@@ -169,7 +167,10 @@ class Call : public Receiver {
   }
   void settle(Code code);
   // A single request of this size has begun to arrive. The call pauses until there is memory for it.
-  void expect_upload(std::size_t bytes);
+  // Its time to arrive counts from then, but ends at `deadline`.
+  void expect_upload(std::size_t bytes, Clock::time_point deadline);
+  // How many bytes of all requests may wait before this call is refused.
+  [[nodiscard]] std::size_t most_partial() const;
   // Counts a request that has arrived and waits. False: too many bytes do, and the call is refused.
   [[nodiscard]] bool hold(std::size_t bytes);
   void refuse_arriving();
@@ -188,8 +189,11 @@ class Call : public Receiver {
   void open_stream();
   std::string_view feed(std::string_view data);  // what is left of it
   void start(Message message);
+  bool ask_upload(std::size_t bytes, Clock::time_point deadline);
+  void begin_upload(Clock::time_point deadline);
   bool count();
 
+  Allowance::Share own_upload_;  // of its connection's allowance
   Allowance::Share upload_;
   Allowance::Share share_;
   std::optional<Message> queued_request_;  // that waits for its share
@@ -199,7 +203,8 @@ class Call : public Receiver {
   std::size_t partial_ = 0;  // of host_->partial
   bool paused_ = false;
   bool feeding_ = false;
-  bool end_due_ = false;  // the request ended during a pause
+  bool uploading_ = false;  // it has its shares for that
+  bool end_due_ = false;    // the request ended during a pause
   bool has_request_ = false;
 };
 

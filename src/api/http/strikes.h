@@ -25,6 +25,8 @@ inline constexpr Limit request{"a request is refused, because it is too large",
                                "keyspace.max_request_bytes (--max-request-bytes)"};
 inline constexpr Limit arriving{"a request is refused, because too many bytes are arriving at once",
                                 "keyspace.limits.arriving_requests"};
+inline constexpr Limit uploads{"a large request has to wait, because too many are arriving",
+                               "keyspace.limits.arriving_requests"};
 inline constexpr Limit unread{"a call has to wait, because the client has not read its earlier answers",
                               "keyspace.limits.unread_per_connection"};
 inline constexpr Limit crowded{"a call has to wait, because too many answers are unread",

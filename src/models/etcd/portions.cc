@@ -96,6 +96,11 @@ class Portions::Plan {
     add(request, std::move(parts), kvs_field, true);
   }
 
+  void previous(std::string_view key) {
+    constexpr std::uint32_t prev_kv_field = 2;
+    add({}, stretches(KeyRange::of(key, {})), prev_kv_field, false);
+  }
+
   void deletion(const DeleteRangeRequest& request, std::string_view response) {
     const auto all = KeyRange::of(request.key(), request.range_end());
     const std::int64_t deleted = number_in(response, deleted_field);
@@ -191,10 +196,16 @@ Portions::Portions(Moment moment, const TxnRequest& request, const Result& done)
   Plan(*this, changed(request, response) ? revision_ - 1 : revision_).transaction(request, response);
 }
 
+Portions::Portions(Moment moment, const etcdserverpb::PutRequest& request, const Result& done)
+    : moment_(std::move(moment)), revision_(done.revision) {
+  Plan(*this, revision_ - 1).previous(request.key());
+}
+
 Portions::~Portions() = default;
 
 bool Portions::sorts() const {
-  return std::ranges::any_of(items_, [](const Item& item) { return item.records && item.records->sorts(); });
+  return std::ranges::any_of(items_,
+                             [](const Item& item) { return item.records && item.records->sorts_much(); });
 }
 
 bool Portions::measure(std::size_t sort_bytes) {

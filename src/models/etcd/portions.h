@@ -13,6 +13,7 @@
 
 namespace etcdserverpb {
 class DeleteRangeRequest;
+class PutRequest;
 }  // namespace etcdserverpb
 
 namespace quorate::models::etcd {
@@ -46,11 +47,12 @@ class Portions {
   // lack them.
   Portions(Moment moment, const etcdserverpb::DeleteRangeRequest& request, const Result& done);
   Portions(Moment moment, const etcdserverpb::TxnRequest& request, const Result& done);
+  Portions(Moment moment, const etcdserverpb::PutRequest& request, const Result& done);  // with prev_kv
   ~Portions();
   Portions(const Portions&) = delete;
   Portions& operator=(const Portions&) = delete;
 
-  // Whether it holds an entry for each record, up to `sort_bytes` in all.
+  // Whether it may hold much memory to sort, up to `sort_bytes` in all.
   [[nodiscard]] bool sorts() const;
   // Does a bounded part of the first reading. True when that is over, or has met an obstacle.
   bool measure(std::size_t sort_bytes);

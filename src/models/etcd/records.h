@@ -29,6 +29,10 @@ class Records {
           std::uint32_t field);
 
   [[nodiscard]] bool sorts() const { return sorts_; }
+  [[nodiscard]] bool sorts_much() const {  // the queue of a lock is read with a limit of 1
+    const bool few = request_.limit() > 0 && request_.limit() <= 100;
+    return sorts_ && (!few || request_.sort_target() == etcdserverpb::RangeRequest::VALUE);
+  }
   // Both go on until `work` is spent, which counts bytes passed. True at the end.
   bool measure(std::size_t& work);
   bool write(std::size_t& work, std::string& out, std::size_t about, std::size_t most);
