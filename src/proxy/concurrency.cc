@@ -73,8 +73,10 @@ void serve(Client& cluster, const CallPtr& call, const election::LeaderRequest& 
     if (!found.has_kv()) return open.finish(api::etcd::fault::election_no_leader);
     if (!open.method().server_streams) return Core::reply(open, found);
     constexpr std::size_t most_unread_bytes = 8U << 20U;
-    open.queued() < most_unread_bytes ? Core::send(open, found)
-                                      : open.finish(api::etcd::fault::too_many_requests);
+    static constexpr http::Limit unread{"its Observe is ended, because it left 8 MiB unread", ""};
+    if (open.queued() < most_unread_bytes) return Core::send(open, found);
+    open.struck(unread);
+    open.finish(api::etcd::fault::too_many_requests);
   });
   if (!call->method().server_streams) return find_leader(cluster, request.name(), metadata_of(*call), tell);
   call->attach(std::make_unique<Waiting>(observe(cluster, request.name(), metadata_of(*call), tell)));

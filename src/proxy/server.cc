@@ -107,7 +107,10 @@ class Server final : public http::Handler, public http::CallHost {
   }
 
   void pass_on(const CallPtr& call, const Message& message) {
-    if (message.size() > max_request_bytes_) return call->finish(api::etcd::fault::request_too_large);
+    if (message.size() > max_request_bytes_) {
+      call->struck(http::limit::request);
+      return call->finish(api::etcd::fault::request_too_large);
+    }
     cluster_.call({call->method().path, std::string(message.view()), metadata_of(*call)},
                   while_open(*call, [this, call](std::string response) {
                     if (call->method().path == client::rpc::member_list.path)

@@ -16,14 +16,14 @@ class WatchStream final : public http::CallStream {
     pb::WatchRequest request;
     if (!api::etcd::parse(call_, message, request)) return;
     request_bytes_ += weight(request);
-    if (request_bytes_ > most_request_bytes) return call_.finish(api::etcd::fault::too_many_requests);
+    if (request_bytes_ > most_request_bytes) call_.pause();
     requests_.push_back(std::move(request));
     pump();
   }
   void writable() override { pump(); }
 
  private:
-  static constexpr std::size_t most_request_bytes = 16U << 20U;
+  static constexpr std::size_t most_request_bytes = 1U << 20U;  // that wait; beyond them the client does
   static constexpr std::size_t response_bytes = 64U << 10U;
   static constexpr std::size_t fragment_bytes = 3U << 19U;
   static constexpr std::int64_t no_watcher = -1;
@@ -52,6 +52,7 @@ class WatchStream final : public http::CallStream {
       request_bytes_ -= weight(request);
       begin(request);
     }
+    if (request_bytes_ <= most_request_bytes) call_.resume();
   }
 
   void begin(const pb::WatchRequest& request) {

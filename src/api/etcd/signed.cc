@@ -125,7 +125,11 @@ void SignedService::relay(const CallPtr& call, const models::etcd::Batch& batch,
     if (!able) return call->finish({Code::unavailable, "quorate: " + able.error()});
   }
   const auto growth = growth_of(batch, core_.settings());
-  if (!growth) return call->finish(growth.error());
+  if (!growth) {
+    if (growth.error().message == fault::request_too_large.text) call->struck(limit::request);
+    if (growth.error().message == fault::too_many_ops.text) call->struck(limit::txn_ops);
+    return call->finish(growth.error());
+  }
   if (*growth != 0 && !core_.has_room(call, *growth)) return;
   core_.backend().propose(command, [this, call](const replica::Outcome<Bytes>& outcome) {
     if (call->open()) core_.answer(*call, outcome);  // a failure: a receipt would have ended the call

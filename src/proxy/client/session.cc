@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <spdlog/spdlog.h>
+
 #include "api/etcd/errors.h"
 #include "api/proto/signed.pb.h"
 #include "core/codec.h"
@@ -33,8 +35,11 @@ Session::Session(Nodes& nodes, const crypto::Key& key)
     : nodes_(nodes), key_(key), relay_(random_number() % nodes.size()), batch_{.session = random_number()} {}
 
 void Session::order(Bytes command, std::string token, Decided done) {
-  if (queue_.size() >= most_queued || queued_bytes_ >= most_queued_bytes)
+  if (queue_.size() >= most_queued || queued_bytes_ >= most_queued_bytes) {
+    static constexpr http::Limit queued{"a request is refused, because too many wait for the cluster", ""};
+    if (strikes_.due(queued, client::Clock::now())) spdlog::warn("{}", strikes_.line(queued, {}, false));
     return done(std::unexpected(api::etcd::fault::too_many_requests));
+  }
   queued_bytes_ += command.size();
   queue_.push_back(
       {std::move(command), std::move(token), std::move(done), client::Clock::now() + nodes_.patience()});

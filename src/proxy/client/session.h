@@ -4,6 +4,7 @@
 
 #include <deque>
 
+#include "api/http/strikes.h"
 #include "models/etcd/signed_batch.h"
 #include "proxy/client/votes.h"
 
@@ -56,6 +57,7 @@ class Session {
   std::map<std::string, Identity> identities_;  // by token
   std::deque<Pending> queue_;
   std::size_t queued_bytes_ = 0;
+  http::Strikes strikes_;
   bool busy_ = false;
   std::vector<Pending> sent_;  // all with one token
   models::etcd::Batch batch_;
