@@ -33,6 +33,7 @@ class SpoiledStore : public etcd::EtcdModel {
   Bytes query(const Bytes& request) override { return inner_->query(request); }
   [[nodiscard]] Bytes digest() const override { return inner_->digest(); }
   etcd::Result range(const pb::RangeRequest& request) override { return inner_->range(request); }
+  [[nodiscard]] std::shared_ptr<storage::Census> census() const override { return inner_->census(); }
   etcd::Result range_part(const pb::RangeRequest& request, etcd::RangeCursor& cursor,
                           std::size_t max_bytes) override {
     return inner_->range_part(request, cursor, max_bytes);
