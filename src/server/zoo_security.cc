@@ -78,7 +78,7 @@ void refuse_other_checks(ZooProperties& properties, const std::string& prefix, Z
   // Without fips-mode, ZooKeeper checks the names of the servers that dial it, unless it is told not to.
   const std::string clients_key = prefix + "clientHostnameVerification";
   const bool usual = port == ZooPort::servers && !properties.flag("fips-mode", true);
-  if ((properties.has(clients_key) ? properties.demands(of_clients) : usual) && checks_names) {
+  if ((properties.has(clients_key) ? properties.demands(clients_key) : usual) && checks_names) {
     properties.fail(clients_key,
                     "is not supported. Set it to false if a trusted certificate may come from any host");
   }
