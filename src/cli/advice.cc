@@ -8,7 +8,7 @@ struct Advice {
   std::string_view next;
 };
 
-constexpr Advice known[] = {
+constexpr Advice all_advice[] = {
     {"key is not provided", "A key needs at least one byte. To select all keys, use --prefix \"\"."},
     {"key not found",
      "--ignore-value and --ignore-lease need an existing key. Put the key without them first."},
@@ -59,7 +59,7 @@ constexpr Advice known[] = {
 }  // namespace
 
 std::string next_step(std::string_view failure) {
-  for (const auto& [words, next] : known) {
+  for (const auto& [words, next] : all_advice) {
     if (failure.find(words) != std::string_view::npos) return std::string(next);
   }
   return {};

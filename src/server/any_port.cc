@@ -84,7 +84,7 @@ std::expected<void, std::string> choose_all(Config& config, Ports& ports) {
 }  // namespace
 
 std::expected<std::shared_ptr<void>, std::string> choose_ports(Config& config) try {
-  const auto ports = std::make_shared<Ports>();
+  auto ports = std::make_shared<Ports>();
   if (auto chosen = choose_all(config, *ports); !chosen) return std::unexpected(chosen.error());
   return ports;
 } catch (const boost::system::system_error& error) {

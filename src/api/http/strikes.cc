@@ -5,10 +5,10 @@
 namespace quorate::http {
 
 bool Strikes::due(const Limit& limit, Instant now) {
-  Record& record = records_[&limit];
-  ++record.untold;
-  if (now < record.quiet_until) return false;
-  record.quiet_until = now + std::chrono::minutes(1);
+  Record& its = records_[&limit];
+  ++its.untold;
+  if (now < its.quiet_until) return false;
+  its.quiet_until = now + std::chrono::minutes(1);
   return true;
 }
 

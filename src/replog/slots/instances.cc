@@ -5,19 +5,19 @@
 namespace quorate::slots {
 namespace {
 
-constexpr std::string_view prefix = "slot/";
+constexpr std::string_view slot_prefix = "slot/";
 
 RecordKey key_of(Index slot, const RecordKey& key) {
-  return std::string(prefix) + std::to_string(slot.value) + "/" + key;
+  return std::string(slot_prefix) + std::to_string(slot.value) + "/" + key;
 }
 
 }  // namespace
 
 std::optional<std::pair<Index, RecordKey>> slot_record(const RecordKey& key) {
-  if (!key.starts_with(prefix)) return std::nullopt;
+  if (!key.starts_with(slot_prefix)) return std::nullopt;
   std::uint64_t slot = 0;
   const char* end = key.data() + key.size();
-  const auto [at, error] = std::from_chars(key.data() + prefix.size(), end, slot);
+  const auto [at, error] = std::from_chars(key.data() + slot_prefix.size(), end, slot);
   if (error != std::errc() || at == end || *at != '/') return std::nullopt;
   return std::pair(Index(slot), RecordKey(at + 1, end));
 }
