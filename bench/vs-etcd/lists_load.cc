@@ -192,11 +192,11 @@ class Load {
     request.mutable_create_request()->set_range_end("/registry/leases0");
     std::int64_t answers = 0;
     std::int64_t seen = 0;
-    const Ask watch{client::rpc::watch.path, request.SerializeAsString(), [&](std::string_view answer) {
-                      ++answers;
-                      for (wire::Fields fields(answer); fields.next();)
-                        seen += fields.is(pb::WatchResponse::kEventsFieldNumber, wire::Type::bytes) ? 1 : 0;
-                    }};
+    Ask watch{client::rpc::watch.path, request.SerializeAsString(), [&](std::string_view answer) {
+                ++answers;
+                for (wire::Fields fields(answer); fields.next();)
+                  seen += fields.is(pb::WatchResponse::kEventsFieldNumber, wire::Type::bytes) ? 1 : 0;
+              }};
     for (std::int64_t n = 0; n < watchers; ++n)
       watching_.emplace_back(connection(n), [&] { return watch; }).send(false);
     wait([&] { return answers == watchers; });
