@@ -47,7 +47,7 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
   void fail(const std::string& reason) { deliver(std::unexpected(to_string(address_) + ": " + reason)); }
   void deliver(std::expected<std::unique_ptr<Stream>, std::string> result) {
     timer_.cancel();
-    if (connecting_) connecting_->cancel();
+    if (const auto connecting = connecting_.lock()) connecting->cancel();
     if (auto done = std::exchange(done_, nullptr)) done(std::move(result));
   }
 
@@ -55,7 +55,7 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
   Address address_;
   std::shared_ptr<tls::Context> tls_;
   Dialled done_;
-  std::shared_ptr<Connecting> connecting_;
+  std::weak_ptr<Connecting> connecting_;  // it holds this attempt, so both end with their reactor
   boost::asio::steady_timer timer_;
 };
 
