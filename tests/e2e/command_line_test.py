@@ -89,10 +89,21 @@ def every_verb_has_its_help() -> None:
         assert f'quorate {verb}' in quorate('help', verb), verb
 
 
+def a_missing_simulator_is_built_in_a_checkout_only() -> None:
+    assert os.access(Path(QUORATE).resolve().with_name('quorate-sim-build'), os.X_OK)
+    program = Path(shutil.copy(QUORATE, FOLDER))
+    assert 'is not there' in subprocess.run([program, 'sim'], text=True, capture_output=True, check=False).stderr
+    builder = program.with_name('quorate-sim-build')
+    builder.write_text('#!/bin/sh\necho built "$@"\n', encoding='utf-8')
+    builder.chmod(0o755)
+    assert subprocess.check_output([program, 'lab', 'list'], text=True) == 'built lab list\n'
+
+
 if __name__ == '__main__':
     try:
         sys.exit(run([verbs_follow_dev_to_the_ports_it_announces, status_fits_with_long_names_and_without_a_leader,
                       the_log_uses_the_ids_and_words_of_the_verbs, errors_on_a_terminal_name_the_next_step,
-                      a_mistyped_subcommand_gets_a_suggestion, every_verb_has_its_help]))
+                      a_mistyped_subcommand_gets_a_suggestion, every_verb_has_its_help,
+                      a_missing_simulator_is_built_in_a_checkout_only]))
     finally:
         shutil.rmtree(FOLDER, ignore_errors=True)
