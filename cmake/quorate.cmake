@@ -81,8 +81,8 @@ function(quorate_test name)
   quorate_unity(${name}_test ${ARG_SOURCES})
   target_link_libraries(${name}_test PRIVATE ${ARG_DEPENDS} GTest::gmock GTest::gtest_main)
   quorate_use_precompiled(${name}_test)
-  # To optimise tests takes longer than to run them. Those that explore or simulate are the exception.
-  if(NOT name MATCHES "explore|^sim$|arena")
+  # To optimise tests takes longer than to run them, unless they explore, simulate or run under a sanitizer.
+  if(NOT name MATCHES "explore|^sim$|arena" AND NOT QUORATE_SANITIZE)
     quorate_seldom_runs(${name}_test)
   endif()
   add_test(NAME ${name} COMMAND ${name}_test)
