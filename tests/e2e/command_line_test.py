@@ -91,7 +91,7 @@ def every_verb_has_its_help() -> None:
 
 def a_missing_simulator_is_built_in_a_checkout_only() -> None:
     assert os.access(Path(QUORATE).resolve().with_name('quorate-sim-build'), os.X_OK)
-    program = Path(shutil.copy(QUORATE, FOLDER))
+    program = Path(shutil.copy(QUORATE, tempfile.mkdtemp(dir=FOLDER)))
     assert 'is not there' in subprocess.run([program, 'sim'], text=True, capture_output=True, check=False).stderr
     builder = program.with_name('quorate-sim-build')
     builder.write_text('#!/bin/sh\necho built "$@"\n', encoding='utf-8')
