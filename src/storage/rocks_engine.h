@@ -18,6 +18,10 @@ namespace quorate::storage {
 
 class BaseEngine;
 
+// One cache of blocks and one budget for cached rows, of `bytes` together, for many homes on any threads.
+struct SharedCache;
+[[nodiscard]] std::shared_ptr<SharedCache> make_shared_cache(std::uint64_t bytes);
+
 struct RocksConfig {
   std::uint64_t cache_bytes = 64U << 20U;         // blocks, indexes and filters; shared by live and staging
   std::uint64_t write_buffer_bytes = 32U << 20U;  // of all tables together; full buffers are flushed
@@ -29,6 +33,8 @@ struct RocksConfig {
   // In place of the end of the process, where something can not be read: it must not return.
   std::function<void(const std::string& what)> unreadable = nullptr;
   int open_files = 512;  // kept open at a time; at least 20
+  // In place of a cache of its own: `cache_bytes` is then not used.
+  std::shared_ptr<SharedCache> shared_cache = nullptr;
 };
 
 // Below `path`: live-N/, whose highest N is the live state (older ones are still being read, or left over
