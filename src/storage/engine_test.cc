@@ -1,4 +1,4 @@
-// One set of tests for both engines, so that what holds in the simulator holds in the server.
+// One set of tests for all engines, so that what holds in the simulator holds in the server.
 #include "storage/engine.h"
 
 #include <array>
@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "core/rng.h"
+#include "storage/growing_home.h"
 #include "storage/memory_engine.h"
 #include "storage/rocks_engine.h"
 #include "storage/transaction.h"
@@ -30,20 +31,42 @@ struct MemoryKind {
   void reopen() {}
 };
 
-struct RocksKind {
+template <class Home>
+struct DiskKind {
   std::string path = [] {
     std::string name = ::testing::TempDir() + "quorate-state-XXXXXX";
     return std::string(::mkdtemp(name.data()));
   }();
-  std::unique_ptr<EngineHome> home = std::make_unique<RocksHome>(path);
-  void reopen() { home = std::make_unique<RocksHome>(path); }
-  RocksKind() = default;
-  RocksKind(const RocksKind&) = delete;
-  RocksKind& operator=(const RocksKind&) = delete;
-  ~RocksKind() {
+  std::unique_ptr<EngineHome> home = std::make_unique<Home>(path);
+  void reopen() { home = std::make_unique<Home>(path); }
+  DiskKind() = default;
+  DiskKind(const DiskKind&) = delete;
+  DiskKind& operator=(const DiskKind&) = delete;
+  ~DiskKind() {
     home.reset();
     std::filesystem::remove_all(path);
   }
+};
+using RocksKind = DiskKind<RocksHome>;
+
+// A table that no test reads fills each state to the brim: the test's own rows make it move.
+class BrimfulHome final : public EngineHome {
+ public:
+  explicit BrimfulHome(const std::string& path) : home_(path) {}
+  IoResult<std::unique_ptr<Engine>> open_live() override { return filled(home_.open_live()); }
+  IoResult<std::unique_ptr<Engine>> create_staging() override { return filled(home_.create_staging()); }
+  IoResult<std::unique_ptr<Engine>> open_staging() override { return home_.open_staging(); }
+  IoResult<void> promote_staging() override { return home_.promote_staging(); }
+  void discard_staging() override { home_.discard_staging(); }
+  IoResult<void> set_aside_live() override { return home_.set_aside_live(); }
+
+ private:
+  static IoResult<std::unique_ptr<Engine>> filled(IoResult<std::unique_ptr<Engine>> engine) {
+    constexpr std::size_t headers = 29;
+    if (engine) (*engine)->put(Table{5}, "", Bytes::copy(std::string(small_state_bytes - headers, 'x')));
+    return engine;
+  }
+  GrowingHome home_;
 };
 
 template <class Kind>
@@ -57,7 +80,7 @@ class EngineTest : public ::testing::Test {
   EngineHome& home() { return *kind_.home; }
   Kind kind_;
 };
-using Kinds = ::testing::Types<MemoryKind, RocksKind>;
+using Kinds = ::testing::Types<MemoryKind, RocksKind, DiskKind<GrowingHome>, DiskKind<BrimfulHome>>;
 TYPED_TEST_SUITE(EngineTest, Kinds);
 
 std::string text(const Reader& reader, Table table, std::string_view key) {

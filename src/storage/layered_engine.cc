@@ -77,6 +77,24 @@ std::unique_ptr<Cursor> LayeredEngine::cursor(Table table) const {
   return merging_cursor(memtables, *base_, table);
 }
 
+std::unique_ptr<Cursor> LayeredEngine::lasting_cursor(Table table) const {
+  auto kept = std::make_shared<std::vector<std::shared_ptr<const Memtable>>>(1, active_);
+  for (auto layer = frozen_.rbegin(); layer != frozen_.rend(); ++layer) kept->push_back((*layer)->memtable);
+  std::vector<const Memtable*> memtables;
+  for (const auto& memtable : *kept) memtables.push_back(memtable.get());
+  return merging_cursor(memtables, *base_, table, std::move(kept));
+}
+
+std::vector<std::shared_ptr<const void>> LayeredEngine::take_flushed() {
+  const auto rest = std::ranges::find_if(
+      frozen_, [](const auto& layer) { return !layer->merged.load(std::memory_order_acquire); });
+  std::vector<std::shared_ptr<const void>> taken(merged_.begin(), merged_.end());
+  taken.insert(taken.end(), frozen_.begin(), rest);
+  merged_.clear();
+  frozen_.erase(frozen_.begin(), rest);
+  return taken;
+}
+
 void LayeredEngine::put(Table table, std::string_view key, Bytes value) {
   tidy();
   active_->put(table, key, std::move(value));

@@ -39,6 +39,11 @@ class LayeredEngine final : public Engine {
   [[nodiscard]] std::uint64_t bytes_unflushed() const override;
   [[nodiscard]] Compaction compaction() override { return base_->compaction(); }
 
+  // Flushed layers are given back by later writes. An engine that may get none is relieved of them by this:
+  // they go with the result. Of its cursors, only lasting ones may be read afterwards.
+  [[nodiscard]] std::vector<std::shared_ptr<const void>> take_flushed();
+  [[nodiscard]] std::unique_ptr<Cursor> lasting_cursor(Table table) const;
+
  private:
   struct Layer;  // a frozen memtable
   [[nodiscard]] std::uint64_t bytes_of_layers() const;

@@ -228,6 +228,14 @@ IoResult<void> sync_directory_at(const std::string& path) {
   return {};
 }
 
+IoResult<void> write_durably(const std::string& path, std::string_view content) {
+  Descriptor fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0640));
+  if (!fd) return failure("create", path, errno);
+  PosixFile file(std::move(fd), path);
+  if (auto written = file.write(0, content); !written) return written;
+  return file.sync();
+}
+
 IoResult<std::unique_ptr<File>> open_to_read(const std::string& path) {
   Descriptor fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!fd) return failure("open", path, errno);

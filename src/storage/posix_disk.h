@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "storage/disk.h"
 
@@ -15,6 +16,9 @@ namespace quorate::storage {
 
 // A file of any directory, to read it only; no directory is locked.
 [[nodiscard]] IoResult<std::unique_ptr<File>> open_to_read(const std::string& path);
+
+// Makes or overwrites a file, and syncs its content, but not its name.
+[[nodiscard]] IoResult<void> write_durably(const std::string& path, std::string_view content);
 
 // Makes creations, renames and removals within the directory durable.
 [[nodiscard]] IoResult<void> sync_directory_at(const std::string& path);

@@ -19,6 +19,10 @@
 #include "storage/rocks_room.h"
 #include "storage/rocks_trouble.h"
 
+namespace quorate::storage {
+class BaseEngine;
+}
+
 namespace quorate::storage::rocks {
 
 inline rocksdb::Slice slice(std::string_view text) { return {text.data(), text.size()}; }
@@ -74,5 +78,7 @@ struct Database {
   [[nodiscard]] IoResult<void> take_in(const std::string& incoming,
                                        std::span<const std::shared_ptr<const Memtable>> memtables) const;
 };
+
+[[nodiscard]] std::unique_ptr<BaseEngine> engine_of(std::shared_ptr<Database> database);
 
 }  // namespace quorate::storage::rocks

@@ -16,7 +16,7 @@
 
 namespace quorate::storage {
 
-class BaseEngine;
+class StateFolder;
 
 // One cache of blocks and one budget for cached rows, of `bytes` together, for many homes on any threads.
 struct SharedCache;
@@ -52,14 +52,7 @@ class RocksHome final : public EngineHome {
   [[nodiscard]] IoResult<void> set_aside_live() override;
 
  private:
-  struct Shared;
-  [[nodiscard]] IoResult<void> settle();  // finds the live state and drops what is no longer read
-  [[nodiscard]] IoResult<std::unique_ptr<BaseEngine>> open_at(const std::string& name);
-  [[nodiscard]] std::string at(const std::string& name) const;
-
-  std::string path_;
-  std::uint64_t generation_ = 1;
-  std::unique_ptr<Shared> shared_;
+  std::unique_ptr<StateFolder> folder_;
 };
 
 }  // namespace quorate::storage

@@ -79,6 +79,14 @@ class RowShard {
     bytes_ += size + overhead;
   }
 
+  [[nodiscard]] bool has_room(std::size_t size, std::uint64_t capacity) const {
+    return bytes_ + size + CachedRow::slack + overhead <= capacity;
+  }
+
+  void shrink_to(std::uint64_t capacity, Engine& below) {
+    while (bytes_ > capacity) evict(below);
+  }
+
   void drop(std::uint64_t hash, Engine& below) {
     const auto found = rows_.find(hash);
     if (found == rows_.end()) return;
@@ -117,6 +125,11 @@ class CachedEngine final : public Engine {
  public:
   CachedEngine(std::unique_ptr<Engine> engine, std::uint64_t bytes)
       : engine_(std::move(engine)), shard_bytes_(bytes / shard_count) {}
+  CachedEngine(std::unique_ptr<Engine> engine, std::shared_ptr<RowBudget> budget)
+      : engine_(std::move(engine)), shard_bytes_(0), budget_(std::move(budget)) {}
+  ~CachedEngine() override {
+    if (budget_) budget_->give_back(shard_bytes_ * shard_count);
+  }
 
   bool get(Table table, std::string_view key, std::string& value) const override {
     const RowName name(table, key);
@@ -131,7 +144,7 @@ class CachedEngine final : public Engine {
       last_missing_ = name.hash;
       return false;
     }
-    shard(name).store(name, value, shard_bytes_, *engine_);
+    store(name, value);
     return true;
   }
 
@@ -194,11 +207,31 @@ class CachedEngine final : public Engine {
  private:
   // One index of a million rows would stall the thread each time it grows.
   static constexpr std::size_t shard_count = 64;
+  static constexpr std::uint64_t shard_portion = RowBudget::portion / shard_count;
   // To release so many rows takes about a millisecond.
   static constexpr std::size_t most_held = 4096;
   static constexpr std::uint8_t periods = 63;  // that a row tells apart; a mix-up only holds a first put
 
   RowShard& shard(const RowName& name) const { return shards_[name.hash % shard_count]; }
+
+  void store(const RowName& name, std::string_view value) const {
+    if (budget_ && !give_back()) {
+      const std::size_t size = name.key.size() + value.size();
+      const bool wants = size < UINT16_MAX && !shard(name).has_room(size, shard_bytes_);
+      if (wants && budget_->take(shard_bytes_ * shard_count)) shard_bytes_ += shard_portion;
+    }
+    shard(name).store(name, value, shard_bytes_, *engine_);
+  }
+
+  // One portion, if the cache holds more than its share.
+  bool give_back() const {
+    if (!budget_->too_much(shard_bytes_ * shard_count)) return false;
+    last_read_ = nullptr;
+    shard_bytes_ -= shard_portion;
+    for (RowShard& each : shards_) each.shrink_to(shard_bytes_, *engine_);
+    budget_->give_back(RowBudget::portion);
+    return true;
+  }
 
   // Returns the row if it was here already, and has taken the value in place.
   CachedRow* update(Table table, std::string_view key, std::string_view value) {
@@ -208,7 +241,7 @@ class CachedEngine final : public Engine {
     CachedRow* row = shard(name).find(name);
     if (row != nullptr ? row->overwrite(value) : name.hash != last_missing_) return row;
     last_read_ = nullptr;
-    shard(name).store(name, value, shard_bytes_, *engine_);
+    store(name, value);
     return nullptr;
   }
 
@@ -239,24 +272,37 @@ class CachedEngine final : public Engine {
 
   void end_period() const {
     release_all();
+    if (budget_) give_back();  // a cache that has every row stores none
     period_ = static_cast<std::uint8_t>(period_ % periods + 1);
   }
 
   std::unique_ptr<Engine> engine_;
-  std::uint64_t shard_bytes_;
+  mutable std::uint64_t shard_bytes_;
   mutable std::array<RowShard, shard_count> shards_;
   mutable std::array<bool, table_count> read_{};  // the tables that may have rows here
   mutable CachedRow* last_read_ = nullptr;        // most puts replace it; reset where a row may be dropped
   mutable std::uint64_t last_missing_ = 0;        // a row that is created after a lookup counts as read
   mutable std::vector<std::uint64_t> held_;       // hashes of held rows, and of some that were dropped since
   mutable std::uint64_t held_bytes_ = 0;
-  mutable std::uint8_t period_ = 1;  // from one flush or snapshot to the next
+  mutable std::uint8_t period_ = 1;    // from one flush or snapshot to the next
+  std::shared_ptr<RowBudget> budget_;  // none: its size is fixed
 };
 
 }  // namespace
 
 std::unique_ptr<Engine> with_row_cache(std::unique_ptr<Engine> engine, std::uint64_t bytes) {
   return std::make_unique<CachedEngine>(std::move(engine), bytes);
+}
+
+bool RowBudget::take(std::uint64_t held) {
+  for (std::uint64_t left = free(); left >= portion + (held + portion) / factor;) {
+    if (free_.compare_exchange_weak(left, left - portion, std::memory_order_relaxed)) return true;
+  }
+  return false;
+}
+
+std::unique_ptr<Engine> with_row_cache(std::unique_ptr<Engine> engine, std::shared_ptr<RowBudget> budget) {
+  return std::make_unique<CachedEngine>(std::move(engine), std::move(budget));
 }
 
 }  // namespace quorate::storage

@@ -136,5 +136,63 @@ TEST_F(RowCache, StaysWithinItsBoundAndKeepsARowInUse) {
   EXPECT_GE(held, capacity / 4);
 }
 
+// Reads and writes many rows through a cache that lives on a budget.
+struct Tenant {
+  explicit Tenant(const std::shared_ptr<RowBudget>& budget) {
+    auto engine = make_memory_engine();
+    below = engine.get();
+    cached = with_row_cache(std::move(engine), budget);
+  }
+  void work(int from, int to) {
+    for (int i = from; i < to; ++i) {
+      const std::string key = std::to_string(i % rows);
+      std::string value;
+      const bool found = cached->get(table, key, value);
+      ASSERT_EQ(found ? value : "-", last.contains(key) ? last[key] : "-");
+      for (int put = 0; put < 3; ++put) {  // the last one is held back
+        last[key] = std::to_string(3 * i + put) + std::string(row_bytes, 'v');
+        cached->put(table, key, Bytes::copy(last[key]));
+      }
+    }
+  }
+  std::uint64_t bytes_cached() {  // ends its use
+    (void)cached->cursor(table);
+    for (const auto& row : last) below->erase(table, row.first);
+    std::string value;
+    std::uint64_t bytes = 0;
+    for (const auto& row : last) bytes += cached->get(table, row.first, value) ? row_bytes : 0;
+    return bytes;
+  }
+
+  static constexpr int rows = 6000;
+  static constexpr std::size_t row_bytes = 700;
+  Engine* below;
+  std::unique_ptr<Engine> cached;
+  std::map<std::string, std::string> last;
+};
+
+TEST(RowBudget, BusyCachesComeToLikeSharesAndGiveAllBack) {
+  constexpr std::uint64_t total = 2U << 20U;
+  const auto budget = std::make_shared<RowBudget>(total);
+  {
+    Tenant first(budget);
+    Tenant second(budget);
+    EXPECT_EQ(budget->free(), total) << "a cache that is not used takes nothing";
+    first.work(0, Tenant::rows);
+    EXPECT_LT(budget->free(), total / 4) << "one alone gets most";
+    for (int i = 0; i < 2 * Tenant::rows; i += 100) {
+      second.work(i, i + 100);
+      first.work(i, i + 100);
+    }
+    const std::uint64_t taken = total - budget->free();
+    const std::uint64_t of_first = first.bytes_cached();
+    const std::uint64_t of_second = second.bytes_cached();
+    EXPECT_LE(of_first + of_second, taken);
+    EXPECT_GT(of_first, total / 4);
+    EXPECT_GT(of_second, total / 4);
+  }
+  EXPECT_EQ(budget->free(), total);
+}
+
 }  // namespace
 }  // namespace quorate::storage::row_cache_test
