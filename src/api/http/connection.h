@@ -74,6 +74,8 @@ class Session {
   virtual void tick(Clock::time_point now) = 0;         // deadlines of exchanges
   virtual void begin_shutdown() = 0;                    // finish what is open, take nothing new
   virtual void head_overdue() {}                        // the connection is closed for that
+  // The client sends no more, and may be gone. True: the connection stays until the session is over().
+  [[nodiscard]] virtual bool outlives_input() { return false; }
   // Before this time tick() has nothing to do. Asked after each flush and each tick.
   [[nodiscard]] virtual Clock::time_point next_tick() const { return {}; }
   // Who goes on, if the protocol has just been changed. Asked for after each of the above.
@@ -94,7 +96,9 @@ class Connection final : public Transport::Observer {
     hold(0);
     flush();
   }
-  void lost() override { close(); }
+  void lost() override {
+    if (!session_ || !session_->outlives_input()) close();
+  }
 
   void flush();  // now; sessions use flush_soon()
   void flush_soon();

@@ -58,6 +58,7 @@ std::uint16_t Listener::port() const {
 }
 
 void Listener::accept() {
+  closed_ = false;
   acceptor_.async_accept([this, alive = std::weak_ptr<bool>(alive_)](const auto& error, Tcp::socket socket) {
     // Closed, maybe with a connection in hand that came in the same turn.
     if (alive.expired() || !acceptor_.is_open()) return;
@@ -85,32 +86,41 @@ void Listener::complain(const std::string& why) {
   }
 }
 
+bool Listener::admits() {
+  if (!shut_down_ && !closed_) {
+    if (connections_.empty()) hub_.now = Clock::now();
+    if (connections_.size() < hub_.limits.max_connections) return true;
+    complain("clients are turned away: " + std::to_string(connections_.size()) +
+             " are connected, and no more are served" +
+             (hub_.limits.configurable ? "; the setting is keyspace.limits.connections" : ""));
+  }
+  ++refused_;
+  return false;
+}
+
 void Listener::adopt(Tcp::socket socket) {
-  if (shut_down_) {
-    ++refused_;
-    return;
-  }
   // The kernel gives the lowest number that is free: all below it are in use.
-  const bool out_of_descriptors =
-      static_cast<std::uint64_t>(socket.native_handle()) >= hub_.limits.descriptors;
-  if (out_of_descriptors || connections_.size() >= hub_.limits.max_connections) {
+  if (static_cast<std::uint64_t>(socket.native_handle()) >= hub_.limits.descriptors) {
     ++refused_;
-    return complain(
-        "clients are turned away: " +
-        (out_of_descriptors
-             ? std::to_string(hub_.limits.descriptors) +
-                   " file descriptors are in use, the rest is for the log, the state and the "
-                   "other members; allow more open files (ulimit -n, LimitNOFILE=)"
-             : std::to_string(connections_.size()) + " are connected, and no more are served" +
-                   (hub_.limits.configurable ? "; the setting is keyspace.limits.connections" : "")));
+    return complain("clients are turned away: " + std::to_string(hub_.limits.descriptors) +
+                    " file descriptors are in use, the rest is for the log, the state and the "
+                    "other members; allow more open files (ulimit -n, LimitNOFILE=)");
   }
-  ++accepted_;
+  if (!admits()) return;
   set_options(socket);
-  if (connections_.empty()) hub_.now = Clock::now();
-  auto connection = std::make_shared<Connection>(hub_, std::move(socket), tls_);
-  connections_.push_back(connection);
-  connection->start();
+  begin(std::make_shared<Connection>(hub_, std::move(socket), tls_));
+}
+
+Connection* Listener::adopt(const Connection::MakeTransport& make_transport) {
+  return admits() ? &begin(std::make_shared<Connection>(hub_, make_transport)) : nullptr;
+}
+
+Connection& Listener::begin(std::shared_ptr<Connection> connection) {
+  ++accepted_;
+  Connection& begun = *connections_.emplace_back(std::move(connection));
+  begun.start();
   arm_tick();
+  return begun;
 }
 
 void Listener::arm_tick() {
@@ -157,6 +167,7 @@ void Listener::shutdown(std::function<void()> done) {
 }
 
 void Listener::close() {
+  closed_ = true;
   boost::system::error_code ignored;
   acceptor_.close(ignored);
   timer_.cancel();

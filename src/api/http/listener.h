@@ -31,6 +31,11 @@ class Listener {
   void speak(Speaker speaker) { hub_.speaker = std::move(speaker); }
   void serve_plain_too() { hub_.plain_too = true; }  // each client chooses, where there is TLS
 
+  // A client that somebody else has accepted, on the same `io`. Neither needs listen(). A client beyond the
+  // limits, or after shutdown() or close(), is turned away: the socket is closed, or null is returned.
+  void adopt(Tcp::socket socket);
+  Connection* adopt(const Connection::MakeTransport& make_transport);
+
   // Takes no new connections, lets open exchanges end (at most Limits::shutdown_grace), then calls `done`.
   void shutdown(std::function<void()> done);
   void close();  // at once
@@ -47,7 +52,8 @@ class Listener {
   void accept_later();
   void arm_tick();
   void tick();
-  void adopt(Tcp::socket socket);
+  [[nodiscard]] bool admits();
+  Connection& begin(std::shared_ptr<Connection> connection);
   void complain(const std::string& why);
 
   Hub hub_;
@@ -56,6 +62,7 @@ class Listener {
   boost::asio::steady_timer timer_;
   boost::asio::steady_timer accept_timer_;  // for another attempt
   bool ticking_ = false;
+  bool closed_ = false;
   std::vector<std::shared_ptr<Connection>> connections_;
   std::function<void()> shut_down_;
   Clock::time_point shutdown_at_;
