@@ -134,6 +134,7 @@ void Connection::on_read(boost::system::error_code error, std::size_t bytes) {
   if (!open() || closing_) return;  // when closing, the owner may be gone
   if (error) return fail(stream_->reason(error));
   last_received_ = Clock::now();
+  doubt_ = {};
   traffic_->received_bytes += bytes;
   reader_.commit(bytes);
   while (open() && !closing_) {

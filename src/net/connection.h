@@ -67,6 +67,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
     std::string key;             // that the other side has proven
   };
   [[nodiscard]] Handshake& handshake() { return handshake_; }
+  struct Doubt {  // whether the other side is still there: the owner's notes, which any byte from it clears
+    bool raised = false;
+    std::optional<Clock::time_point> asked;  // first
+  };
+  [[nodiscard]] Doubt& doubt() { return doubt_; }
+  void shrink() { reader_.shrink(); }  // only from within the owner's control()
   [[nodiscard]] bool open() const { return open_; }
   [[nodiscard]] const std::string& remote() const { return remote_; }
   [[nodiscard]] Clock::time_point last_received() const { return last_received_; }
@@ -93,6 +99,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::size_t max_queued_;
   std::string remote_;
   Handshake handshake_;
+  Doubt doubt_;
   FrameReader reader_;
   std::vector<Piece> queued_;
   std::vector<Piece> writing_;

@@ -74,6 +74,12 @@ FrameReader::Space FrameReader::prepare() {
   return {const_cast<char*>(buffer_.data()) + filled_, buffer_.size() - filled_};
 }
 
+void FrameReader::shrink() {
+  if (parsed_ != filled_ || buffer_.size() <= smallest_chunk) return;
+  chunk_ = smallest_chunk;
+  renew(0);
+}
+
 void FrameReader::commit(std::size_t bytes) {
   if (bytes == buffer_.size() - filled_) {
     chunk_ = std::min(chunk_ * 2, largest_chunk);

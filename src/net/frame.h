@@ -110,6 +110,7 @@ struct LoginStep {  // login.h
 
 struct Ping {
   std::uint64_t number = 0;
+  bool quiet = false;  // the sender expects no pings in return (quiet.cc)
 };
 struct Pong {
   std::uint64_t number = 0;
@@ -128,7 +129,7 @@ BOOST_DESCRIBE_STRUCT(Refuse, (), (reason, words))
 BOOST_DESCRIBE_STRUCT(Known, (), (id, peer_urls))
 BOOST_DESCRIBE_STRUCT(Invite, (), (cluster, you, members, started, answer))
 BOOST_DESCRIBE_STRUCT(LoginStep, (), (name, nonce, proof))
-BOOST_DESCRIBE_STRUCT(Ping, (), (number))
+BOOST_DESCRIBE_STRUCT(Ping, (), (number, quiet))
 BOOST_DESCRIBE_STRUCT(Pong, (), (number))
 
 // Appends a frame's header for `payload` to `out`.
@@ -156,6 +157,7 @@ class FrameReader {
   // The next whole frame; nothing if more bytes are needed; or what is wrong with the stream, for good.
   [[nodiscard]] std::expected<std::optional<Incoming>, std::string> next();
   void set_max_payload(std::size_t bytes) { max_payload_ = bytes; }
+  void shrink();  // lets go of a large buffer that holds nothing new; not between prepare() and commit()
 
  private:
   void renew(std::size_t least);

@@ -105,6 +105,10 @@ void Peers::on_hello(Connection& connection, const Hello& hello) {
     if (const auto known = peers_.find(hello.from); known != peers_.end()) dial_peer(*known->second);
     return;
   }
+  if (asks_predecessor(hello)) {
+    return dismiss(connection,
+                   Refuse{Refusal::busy, "it checks whether an earlier process of this node still runs"});
+  }
   auto introduced = strangers_.extract(&connection);
   Peer& peer = peer_at(hello.from);
   if (!peer.wanted && !peer.in) {
@@ -119,6 +123,10 @@ void Peers::on_hello(Connection& connection, const Hello& hello) {
   connection.establish(config_.max_frame_bytes, peer.traffic);
   welcome(peer);
   note_connected(peer);
+  if (peer.quiet) {
+    peer.backoff = config_.first_retry;                   // also if an attempt is under way, and fails
+    if (peer.out_ready) peer.out->doubt().raised = true;  // it may lead to an earlier process
+  }
   if (peer.wanted && !peer.out && !peer.dialling) {  // it is there: no need to wait for the next attempt
     peer.backoff = config_.first_retry;
     peer.retry.cancel();

@@ -33,6 +33,10 @@ struct Peers::Peer {
   bool met = false;                // once introduced, in either direction
   std::vector<KeyspaceId> told;    // on `in`: what removed it
 
+  bool quiet = false;
+  bool spoke = false;                                        // a frame came since the last look
+  std::optional<Connection::Clock::time_point> quiet_until;  // silence before then is no sign
+
   std::uint64_t ping = 0;
   Connection::Clock::time_point pinged;
   std::chrono::microseconds round_trip{};

@@ -79,7 +79,7 @@ void Peers::accept(std::size_t door) {
 
 void Peers::on_accepted(tcp::socket socket, bool tls) {
   drop_parted();
-  if (strangers_.size() + parting_.size() >= config_.max_strangers)
+  if (strangers_.size() + parting_.size() >= config_.max_strangers + quiet_.size())
     return;  // closes it; a real peer comes again
   auto stream = accepted_stream(std::move(socket), tls, config_.accept_tls);
   auto connection =
@@ -90,7 +90,10 @@ void Peers::on_accepted(tcp::socket socket, bool tls) {
 
 Peers::Peer& Peers::peer_at(NodeId id) {
   auto& peer = peers_[id];
-  if (!peer) peer = std::make_unique<Peer>(id, context_, config_.first_retry);
+  if (!peer) {
+    peer = std::make_unique<Peer>(id, context_, config_.first_retry);
+    peer->quiet = quiet_.contains(id);
+  }
   return *peer;
 }
 
@@ -173,7 +176,8 @@ void Peers::retry_later(Peer& peer, const std::string& reason) {
     peer.last_reason = reason;
   }
   peer.retry.expires_after(peer.backoff);
-  peer.backoff = std::min(peer.backoff * 2, config_.last_retry);
+  peer.backoff =
+      std::min(peer.backoff * 2, peer.quiet && !peer.in ? config_.last_quiet_retry : config_.last_retry);
   peer.retry.async_wait([this, alive = alive_, id = peer.id](error_code error) {
     if (!error && *alive) dial_peer(peer_at(id));
   });
@@ -198,8 +202,9 @@ void Peers::control(Connection& connection, Control message) {
     connection.close();
     closed(connection, words);
   } else if (auto* ping = std::get_if<Ping>(&message)) {
-    connection.send_control(Pong{ping->number});
+    on_ping(connection, *peer, *ping);
   } else if (auto* pong = std::get_if<Pong>(&message)) {
+    if (peer->quiet) connection.shrink();
     on_pong(*peer, pong->number);
   }
 }
@@ -219,8 +224,9 @@ void Peers::drop_parted() {
 }
 
 void Peers::frame(Connection& connection, KeyspaceId keyspace, Bytes payload) {
-  const Peer* peer = peer_of(connection);
+  Peer* peer = peer_of(connection);
   if (!peer || (peer->out.get() == &connection && !peer->out_ready)) return;  // not introduced: no message
+  peer->spoke = true;
   handler_.received(peer->id, keyspace, std::move(payload));
 }
 
@@ -241,6 +247,7 @@ void Peers::closed(Connection& connection, const std::string& reason) {
   const bool unanswered = dialled && !peer->out_ready && !peer->out_tls && reason == hung_up;
   forget(dialled ? peer->out : peer->in);
   if (dialled) peer->out_ready = false;
+  if (Connection* other = peer->usable()) other->doubt().raised = true;
   note_connected(*peer);
   if (dialled) {
     retry_later(
@@ -265,6 +272,7 @@ void Peers::send(NodeId to, KeyspaceId keyspace, Bytes frame) {
     ++peer.traffic->dropped_frames;
     return;
   }
+  connection->doubt().raised = true;
   if (connection->send(keyspace, std::move(frame)) && !std::exchange(peer.unflushed, true)) {
     unflushed_.push_back(&peer);
   }
@@ -310,7 +318,14 @@ void Peers::check_connections() {
   drop_parted();
   // Who stood still has not listened: nobody is silent before the next look.
   const bool judge_silence = now - look_due_ <= config_.ping_interval;
-  for (auto& [id, peer] : peers_) check_peer(*peer, now, judge_silence);
+  for (auto& [id, peer] : peers_) {
+    if (peer->quiet) {
+      check_quiet_peer(*peer, now, judge_silence);
+    } else {
+      const bool was_quiet = peer->quiet_until && now - *peer->quiet_until <= config_.dead_after;
+      check_peer(*peer, now, judge_silence && !was_quiet);
+    }
+  }
   std::erase_if(peers_, [](const auto& each) {  // guests that have gone, and former members
     const Peer& peer = *each.second;
     return !peer.wanted && !peer.in && !peer.out && !peer.dialling && !peer.unflushed;

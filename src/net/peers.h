@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -51,8 +52,9 @@ struct PeersConfig {
   std::chrono::milliseconds last_words{5000};
   std::chrono::milliseconds first_retry{50};
   std::chrono::milliseconds last_retry{1000};
-  std::optional<crypto::Key> key = {};          // this node's own, which it proves to peers
-  std::shared_ptr<const Secrets> secrets = {};  // for logins between nodes
+  std::optional<crypto::Key> key = {};               // this node's own, which it proves to peers
+  std::shared_ptr<const Secrets> secrets = {};       // for logins between nodes
+  std::chrono::milliseconds last_quiet_retry{4000};  // `last_retry` for a quiet peer that is down
 };
 
 class PeersHandler {
@@ -100,6 +102,12 @@ class Peers final : private ConnectionOwner {
   // has gone out, or after `last_words`.
   void set_peers(const std::map<NodeId, std::vector<std::string>>& peers);
 
+  // Exactly these peers are quiet from now on: an idle link to one carries nothing, and is never closed as
+  // silent. A connection is pinged and judged only when a frame went out on it and nothing came back on it. A
+  // peer that does not call this node quiet still gets its pings. Each quiet peer adds one to
+  // `max_strangers`.
+  void set_quiet(const std::set<NodeId>& quiet);
+
   // Queues a frame; dropped (and counted) if the peer is not connected or its queue is full.
   void send(NodeId to, KeyspaceId keyspace, Bytes frame);
   void flush();  // one write per peer for all that was queued since the last call
@@ -133,6 +141,10 @@ class Peers final : private ConnectionOwner {
   void arm_timer();
   void check_connections();
   void check_peer(Peer& peer, Connection::Clock::time_point now, bool judge_silence);
+  void check_quiet_peer(Peer& peer, Connection::Clock::time_point now, bool judge_silence);
+  void ping_quietly(Peer& peer, Connection& connection, Connection::Clock::time_point now);
+  void on_ping(Connection& connection, Peer& peer, const Ping& ping);
+  bool asks_predecessor(const Hello& hello);
 
   void control(Connection& connection, Control message) override;
   void frame(Connection& connection, KeyspaceId keyspace, Bytes payload) override;
@@ -176,6 +188,7 @@ class Peers final : private ConnectionOwner {
   tls::Complaints complaints_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // callbacks that outlive us look here
   std::function<std::string(const std::string&)> answer_;
+  std::set<NodeId> quiet_;
 };
 
 }  // namespace quorate::net
