@@ -15,6 +15,7 @@ struct Address {
   bool tls = false;  // the URL said https, or unixs
   // Of a Unix socket. `host` is then what a certificate must name: the file's name, without any ":port".
   std::string path{};
+  std::string ip{};  // which of the addresses of `host` to dial; empty: any
   friend bool operator==(const Address&, const Address&) = default;
 };
 

@@ -40,8 +40,9 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
           self->deliver(self->address_.tls ? tls_stream(std::move(*socket), self->tls_, self->address_.host)
                                            : plain_stream(std::move(*socket)));
         };
+    const std::string& host = address_.ip.empty() ? address_.host : address_.ip;
     connecting_ = address_.path.empty()
-                      ? Connecting::to_host(context_, address_.host, address_.port, std::move(connected))
+                      ? Connecting::to_host(context_, host, address_.port, std::move(connected))
                       : Connecting::to_file(context_, address_.path, std::move(connected));
   }
 
