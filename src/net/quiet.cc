@@ -53,8 +53,8 @@ void Peers::on_ping(Connection& connection, Peer& peer, const Ping& ping) {
   connection.send_control(Pong{ping.number});
   if (ping.quiet) {
     connection.shrink();  // it may be the last frame for long
-  } else if (peer.out_ready) {
-    peer.out->doubt().raised = true;  // the peer would close that one if it stayed silent
+  } else if (peer.quiet && peer.out_ready) {
+    ping_quietly(peer, *peer.out, Connection::Clock::now());  // the peer would close that one as silent
   }
 }
 
