@@ -18,6 +18,8 @@ namespace {
 // How long an answer waits for a caller that gave up to try again.
 constexpr std::chrono::seconds answer_kept{5};
 
+}  // namespace
+
 Lookup::Found addresses_of(const std::string& host) {
   addrinfo wanted{};
   wanted.ai_socktype = SOCK_STREAM;
@@ -35,8 +37,6 @@ Lookup::Found addresses_of(const std::string& host) {
   ::freeaddrinfo(found);
   return addresses;
 }
-
-}  // namespace
 
 std::expected<std::shared_ptr<Lookup>, std::string> Lookup::of(const std::string& host) {
   static std::mutex mutex;

@@ -42,4 +42,6 @@ class Lookup {
   std::atomic<bool> taken_{false};
 };
 
+[[nodiscard]] Lookup::Found addresses_of(const std::string& host);  // blocks
+
 }  // namespace quorate::net
