@@ -212,15 +212,22 @@ TEST_F(RelayTest, TunnelsEndWhenNothingIsHeard) {
 }
 
 TEST_F(RelayTest, SilentClientsAreKeptAndCostNoFramesOfTheirOwn) {
-  start(patient, nullptr, {.idle_timeout = ms});
+  start();
+  http::Hub* near = nullptr;
+  nodes[1].listener->speak(
+      [&, speak = nodes[1].relay->speaker(keyspace, [&] { return holders; })](auto& connection) {
+        near = &connection.hub();
+        return speak(connection);
+      });
   for (int i = 0; i < 20; ++i) talking();
+  near->limits.idle_timeout = near->limits.head_timeout = ms;
   int frames = 0;
   lose = [&](auto, auto, const Bytes& frame) {
     EXPECT_TRUE(codec::decode<Frame>(frame).value().messages.empty());
     ++frames;
     return false;
   };
-  ASSERT_TRUE(until([&] { return frames >= 40; }));
+  ASSERT_TRUE(until([&] { return frames >= 200; }));
   lose = nullptr;
   clients.front().send("!");
   EXPECT_TRUE(until([&] { return clients.front().got == "hello!"; }));

@@ -108,12 +108,11 @@ struct RelayTest : testing::Test {
     std::unique_ptr<http::Listener> listener;
   };
 
-  void start(const Timing& timing = patient, tls::Context* tls = nullptr, http::Limits near = {}) {
-    near.tick = 2 * ms;
+  void start(const Timing& timing = patient, tls::Context* tls = nullptr) {
     for (std::uint64_t id = 1; id <= 3; ++id) {
       Node& node = nodes[id];
-      node.listener = std::make_unique<http::Listener>(
-          io, node.handler, id == 1 ? near : http::Limits{.tick = 2 * ms}, id == 1 ? tls : nullptr);
+      node.listener = std::make_unique<http::Listener>(io, node.handler, http::Limits{.tick = 2 * ms},
+                                                       id == 1 ? tls : nullptr);
       node.listener->speak([&node](http::Connection& c) { return std::make_unique<Parrot>(node.served, c); });
       restart(id, timing);
     }
