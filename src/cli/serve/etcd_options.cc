@@ -34,20 +34,19 @@ constexpr Idle without_effect[] = {
     {"--compaction-sleep-interval,--experimental-compaction-sleep-interval",
      "compaction runs in the background"},
     {"--disable-log-sampling", "the log is never sampled"},
-    {"--discovery-fallback", "there is no discovery"},
-    {"--discovery-proxy", "there is no discovery"},
-    {"--discovery-srv-name", "there is no discovery"},
-    {"--discovery-dial-timeout", "there is no discovery"},
-    {"--discovery-request-timeout", "there is no discovery"},
-    {"--discovery-keepalive-time", "there is no discovery"},
-    {"--discovery-keepalive-timeout", "there is no discovery"},
-    {"--discovery-insecure-transport", "there is no discovery"},
-    {"--discovery-insecure-skip-tls-verify", "there is no discovery"},
-    {"--discovery-cert", "there is no discovery"},
-    {"--discovery-key", "there is no discovery"},
-    {"--discovery-cacert", "there is no discovery"},
-    {"--discovery-user", "there is no discovery"},
-    {"--discovery-password", "there is no discovery"},
+    {"--discovery-fallback", "there is no discovery service"},
+    {"--discovery-proxy", "there is no discovery service"},
+    {"--discovery-dial-timeout", "there is no discovery service"},
+    {"--discovery-request-timeout", "there is no discovery service"},
+    {"--discovery-keepalive-time", "there is no discovery service"},
+    {"--discovery-keepalive-timeout", "there is no discovery service"},
+    {"--discovery-insecure-transport", "there is no discovery service"},
+    {"--discovery-insecure-skip-tls-verify", "there is no discovery service"},
+    {"--discovery-cert", "there is no discovery service"},
+    {"--discovery-key", "there is no discovery service"},
+    {"--discovery-cacert", "there is no discovery service"},
+    {"--discovery-user", "there is no discovery service"},
+    {"--discovery-password", "there is no discovery service"},
     {"--downgrade-check-time,--experimental-downgrade-check-time", "all members speak one version"},
     {"--enable-distributed-tracing,--experimental-enable-distributed-tracing", "there is no tracing"},
     {"--distributed-tracing-address,--experimental-distributed-tracing-address", "there is no tracing"},
@@ -106,7 +105,6 @@ struct Refused {
 constexpr Refused refused[] = {
     {"--discovery", "", "name the members: --initial-cluster"},
     {"--discovery-endpoints", "", "name the members: --initial-cluster"},
-    {"--discovery-srv", "", "name the members: --initial-cluster"},
     {"--discovery-token", "", "name the members: --initial-cluster"},
     {"--proxy", "off", "there is no proxy mode"},
 };
@@ -159,6 +157,9 @@ void EtcdOptions::add_cluster_flags() {
   value("--initial-cluster-token", flags.initial_cluster_token, "the cluster's name", "TOKEN");
   value("--initial-cluster-state", flags.initial_cluster_state, "new, or existing to join a running cluster",
         "STATE");
+  value("--discovery-srv", flags.discovery_srv, "find the initial members in this domain's SRV records",
+        "DOMAIN");
+  value("--discovery-srv-name", flags.discovery_srv_name, "suffix of the service in those records", "NAME");
   value("--heartbeat-interval", flags.heartbeat_interval, "milliseconds (30)", "MS");
   value("--election-timeout", flags.election_timeout, "milliseconds (180)", "MS");
   value("--snapshot-count", flags.snapshot_count, "entries applied between flushes of the state", "N");

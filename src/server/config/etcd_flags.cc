@@ -14,6 +14,7 @@
 #include "api/etcd/password.h"
 #include "server/config/auth_token.h"
 #include "server/config/client_limits.h"
+#include "server/config/discovery_srv.h"
 #include "server/config/go_duration.h"
 #include "server/config/setting.h"
 
@@ -116,10 +117,39 @@ Or<void> set_first_members(const EtcdFlags& flags, Config& config) {
   return {};
 }
 
-Or<void> set_members(const EtcdFlags& flags, Config& config) {
+bool discovers(const EtcdFlags& flags) { return !flags.discovery_srv.empty() && !flags.started_before; }
+
+Or<void> set_discovered_members(EtcdFlags flags, std::vector<net::Address> own, const net::Dns& dns,
+                                Config& config) {
+  if (!flags.initial_cluster.empty())
+    return wrong("--discovery-srv", "does not go together with --initial-cluster");
+  const auto found =
+      discover_members({flags.discovery_srv, flags.discovery_srv_name, flags.name, std::move(own)}, dns);
+  if (!found) return wrong("--discovery-srv", found.error());
+  config.notes.push_back("--discovery-srv found " + found->initial_cluster);
+  config.warnings.insert(config.warnings.end(), found->warnings.begin(), found->warnings.end());
+  config.peer_urls = split(found->peer_urls, ',');
+  std::ranges::sort(config.peer_urls);
+  flags.initial_cluster = found->initial_cluster;
+  if (auto set = set_first_members(flags, config); !set) return set;
+  // A change of members is compared with the first membership, so that must be the same at all of them, byte
+  // for byte. Each publishes its real name.
+  std::size_t number = 0;
+  for (auto& [id, info] : config.members) info.name = std::to_string(number++);
+  return {};
+}
+
+Or<void> set_members(const EtcdFlags& flags, const net::Dns& dns, Config& config) {
   auto own = addresses("--initial-advertise-peer-urls", flags.initial_advertise_peer_urls);
   if (!own) return std::unexpected(own.error());
+  if (discovers(flags)) return set_discovered_members(flags, *std::move(own), dns, config);
   config.peer_urls = urls_of(*own);
+  if (!flags.discovery_srv.empty()) {
+    config.notes.emplace_back("--discovery-srv changes nothing: this member started before");
+    if (flags.initial_cluster.empty()) return {};
+  } else if (!flags.discovery_srv_name.empty()) {
+    config.notes.emplace_back("--discovery-srv-name changes nothing: there is no --discovery-srv");
+  }
   auto set = set_first_members(flags, config);
   if (set || !flags.started_before) return set;
   config.members.clear();
@@ -362,6 +392,14 @@ Or<void> set_peer_tls(const EtcdFlags& flags, Config& config) {
   config.dial_key = flags.peer_tls.client_key_file;
   if (config.dial_certificate.empty() != config.dial_key.empty())
     return wrong("--peer-client-cert-file", "goes together with --peer-client-key-file");
+  // As in etcd. The system's CAs sign for any host that a forged record may name.
+  if (discovers(flags) && config.peer_tls && config.make_peer_certificate.empty() &&
+      config.peer_tls->ca.empty() && config.peer_tls->allowed_cns.empty() &&
+      config.peer_tls->allowed_hosts.empty()) {
+    config.peer_tls->allowed_hosts = {
+        flags.discovery_srv.substr(0, flags.discovery_srv.find_last_not_of('.') + 1)};
+    config.peer_tls->host_check = tls::HostCheck::none;
+  }
   if (config.peer_tls) return {};
   if (std::ranges::any_of(config.listen_peers, &net::Address::tls)) {
     return wrong("--listen-peer-urls",
@@ -370,9 +408,10 @@ Or<void> set_peer_tls(const EtcdFlags& flags, Config& config) {
   for (const auto& [id, info] : config.members) {
     if (!flags.started_before &&
         std::ranges::any_of(info.peer_urls, [](const auto& url) { return url.starts_with("https:"); })) {
-      return wrong("--initial-cluster", "'" + info.name +
-                                            "' has an https URL, which needs --peer-cert-file and "
-                                            "--peer-key-file, or --peer-auto-tls");
+      return wrong(discovers(flags) ? "--discovery-srv" : "--initial-cluster",
+                   "'" + info.name +
+                       "' has an https URL, which needs --peer-cert-file and "
+                       "--peer-key-file, or --peer-auto-tls");
     }
   }
   return {};
@@ -397,7 +436,7 @@ std::string data_directory(const EtcdFlags& flags) {
   return flags.data_dir.empty() ? flags.name + ".etcd" : flags.data_dir;
 }
 
-std::expected<Config, std::string> from_etcd_flags(const EtcdFlags& flags) {
+std::expected<Config, std::string> from_etcd_flags(const EtcdFlags& flags, const net::Dns& dns) {
   Config config;
   config.source = "flags";
   config.cluster = flags.initial_cluster_token;
@@ -413,7 +452,7 @@ std::expected<Config, std::string> from_etcd_flags(const EtcdFlags& flags) {
   auto listen = addresses("--listen-peer-urls", flags.listen_peer_urls);
   if (!listen) return std::unexpected(listen.error());
   config.listen_peers = std::move(*listen);
-  if (auto set = set_members(flags, config); !set) return std::unexpected(set.error());
+  if (auto set = set_members(flags, dns, config); !set) return std::unexpected(set.error());
   if (flags.self_signed_cert_validity == 0 && (flags.client_tls.automatic || flags.peer_tls.automatic))
     return wrong("--self-signed-cert-validity", "must be at least 1 year");
   // A certificate writes the year with four digits.

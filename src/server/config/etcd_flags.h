@@ -5,6 +5,7 @@
 #include <expected>
 #include <string>
 
+#include "net/dns.h"
 #include "server/config/config.h"
 
 namespace quorate::server {
@@ -71,9 +72,12 @@ struct EtcdFlags {  // with etcd's names, defaults and units
   std::string log_outputs = "default";
   std::string protocol = "raft";  // Quorate's own
   bool strict_reconfig_check = true;
+  std::string discovery_srv;  // instead of initial_cluster
+  std::string discovery_srv_name;
 };
 
 [[nodiscard]] std::string data_directory(const EtcdFlags& flags);
-[[nodiscard]] std::expected<Config, std::string> from_etcd_flags(const EtcdFlags& flags);
+[[nodiscard]] std::expected<Config, std::string> from_etcd_flags(const EtcdFlags& flags,
+                                                                 const net::Dns& dns = net::Dns::usual());
 
 }  // namespace quorate::server
