@@ -86,7 +86,8 @@ class Catalog {
   std::map<std::string, Offer, std::less<>> offers_;
   std::map<std::pair<std::string, std::string_view>, const Host*> by_id_;       // and node
   std::map<std::pair<std::string, std::string_view>, const Host*> by_address_;  // and node
-  std::map<std::tuple<std::string, std::string_view, std::string_view>, const Instance*> instances_by_address_;
+  std::map<std::tuple<std::string, std::string_view, std::string_view>, const Instance*>
+      instances_by_address_;
   std::size_t instance_count_ = 0;
 };
 

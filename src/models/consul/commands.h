@@ -164,7 +164,7 @@ BOOST_DESCRIBE_STRUCT(OpError, (), (op, what))
 struct Result {
   Fault fault = Fault::none;      // with one, nothing has changed
   std::string why{};              // in Consul's words where clients read them
-  bool done = true;               // false: a compare-and-set or a lock did not succeed
+  bool done = true;               // false: a condition did not hold, or there was nothing to deregister
   std::vector<Record> records{};  // of a transaction, or the session, policy or token
   std::vector<OpError> errors{};  // of a transaction; with any, nothing has changed
   std::uint64_t index = 0;        // of the state after it

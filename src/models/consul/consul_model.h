@@ -29,12 +29,13 @@ struct Directory {
   using By = std::map<std::string, T, std::less<>>;
   using Pairs = std::set<std::pair<std::string, std::string>>;
 
-  By<Session> sessions;         // by id
-  Pairs sessions_of_nodes;      // node in lower case, id
-  By<Query> queries;            // by id
-  By<std::string> query_names;  // in lower case -> id
-  Pairs queries_of_sessions;    // session, id
-  By<Policy> policies;          // by id
+  By<Session> sessions;          // by id
+  Pairs sessions_of_nodes;       // node in lower case, id
+  Pairs sessions_of_checks;      // node in lower case, '\0' and check; id
+  By<Query> queries;             // by id
+  By<std::string> query_names;   // in lower case -> id
+  Pairs queries_of_sessions;     // session, id
+  By<Policy> policies;           // by id
   By<std::string> policy_names;  // in lower case -> id
   By<Token> tokens;              // by accessor
   By<std::string> secrets;       // -> accessor

@@ -22,6 +22,7 @@ using Names = std::vector<std::string>;
 // Names of nodes, services, tags and queries match in any case of ASCII letters. Ids and keys do not.
 [[nodiscard]] std::string lower(std::string_view name);
 [[nodiscard]] bool same_name(std::string_view a, std::string_view b);
+[[nodiscard]] bool holds(const Meta& meta, const Meta& wanted);  // every pair of `wanted`
 
 inline constexpr std::string_view serf_health = "serfHealth";  // the check that tells whether a node lives
 inline constexpr std::string_view server_service = "consul";   // that every member of the keyspace offers
@@ -73,12 +74,13 @@ struct Service {
   Weights weights{};
   bool enable_tag_override = false;
   Indexes index{};
+  bool from_file = false;  // it goes when its node starts without that definition
   friend bool operator==(const Service&, const Service&) = default;
   [[nodiscard]] bool has_tag(std::string_view tag) const;
 };
 BOOST_DESCRIBE_STRUCT(Service, (),
                       (id, name, tags, address, port, meta, tagged_addresses, weights, enable_tag_override,
-                       index))
+                       index, from_file))
 
 enum class Status : std::uint8_t { passing, warning, critical };  // a larger one is worse
 [[nodiscard]] const char* to_string(Status status);
@@ -128,12 +130,13 @@ struct Check {
   // New output with the same status waits here for some minutes, so that it wakes no watch.
   std::optional<std::string> held_output{};
   Indexes index{};
+  bool from_file = false;  // as of a service
   friend bool operator==(const Check&, const Check&) = default;
   [[nodiscard]] const std::string& latest_output() const { return held_output ? *held_output : output; }
 };
 BOOST_DESCRIBE_STRUCT(Check, (),
                       (id, name, status, notes, output, service_id, type, definition, by_agent, held_output,
-                       index))
+                       index, from_file))
 
 struct Entry {  // of the key-value store
   std::string key{};
@@ -159,7 +162,8 @@ struct Session {
   Indexes index{};
 };
 BOOST_DESCRIBE_STRUCT(Session, (),
-                      (id, name, node, node_checks, service_checks, lock_delay, deletes, ttl, ttl_text, index))
+                      (id, name, node, node_checks, service_checks, lock_delay, deletes, ttl, ttl_text,
+                       index))
 
 struct Query {  // a prepared one
   std::string id{};

@@ -35,8 +35,7 @@ class TestModel {
     }
   }
 
-  storage::MemoryHome home;
-  std::unique_ptr<storage::Engine> engine = home.open_live().value();
+  std::unique_ptr<storage::Engine> engine = storage::make_memory_engine();
   ConsulModel model;
 
  private:

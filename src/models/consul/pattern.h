@@ -1,0 +1,27 @@
+// A regular expression that a client gave. A match takes a bounded number of steps.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate::models::consul {
+
+class Pattern {
+ public:
+  static constexpr std::size_t longest = 512;
+
+  explicit Pattern(std::string_view expression);
+  [[nodiscard]] const std::string& error() const { return error_; }  // empty: it is well formed
+  // The first match in `text`, then its groups. Nothing also where the steps did not suffice.
+  [[nodiscard]] std::optional<std::vector<std::string>> search(std::string_view text) const;
+
+ private:
+  struct Compiled;
+  std::shared_ptr<const Compiled> compiled_;
+  std::string error_;
+};
+
+}  // namespace quorate::models::consul
