@@ -1,0 +1,26 @@
+// How a keyspace answers in DNS. The names and the defaults are those of Consul's dns_config.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "core/time.h"
+#include "models/consul/authorizer.h"
+
+namespace quorate::api::dns {
+
+struct Settings {
+  std::string domain = "consul";
+  std::string datacenter = "dc1";
+  std::string node = {};                               // this agent's name
+  std::optional<models::consul::Caller> caller = {};  // whose rights DNS has; none: ACLs are off
+  Duration node_ttl{};
+  std::map<std::string, Duration> service_ttl = {};  // by name, by "prefix*", or for "*"
+  bool only_passing = false;                         // instances that warn are left out too
+  std::size_t udp_answer_limit = 3;                  // records in an answer of at most 512 bytes
+  bool enable_truncate = false;                      // an answer that leaves records out says so (TC)
+};
+
+}  // namespace quorate::api::dns
