@@ -14,7 +14,7 @@ namespace quorate::api::dns {
 struct Settings {
   std::string domain = "consul";
   std::string datacenter = "dc1";
-  std::string node = {};                               // this agent's name
+  std::string node = {};                              // this agent's name
   std::optional<models::consul::Caller> caller = {};  // whose rights DNS has; none: ACLs are off
   Duration node_ttl{};
   std::map<std::string, Duration> service_ttl = {};  // by name, by "prefix*", or for "*"

@@ -1,0 +1,36 @@
+// From a request to its response, without I/O.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "api/dns/roster.h"
+
+namespace quorate::api::dns {
+
+enum class Over : std::uint8_t { udp, tcp };
+
+class Responder {
+ public:
+  Responder(const models::consul::ConsulModel& model, Settings settings, std::uint64_t seed);
+  Responder(const Responder&) = delete;
+  Responder& operator=(const Responder&) = delete;
+
+  // Replaces `out`. False: the packet gets no answer.
+  [[nodiscard]] bool respond(std::string_view packet, Over over, std::string& out);
+  [[nodiscard]] const Zone& zone() const { return zone_; }
+  [[nodiscard]] std::uint64_t queries() const { return queries_; }
+
+ private:
+  class Answer;
+
+  const models::consul::ConsulModel& model_;
+  const Settings settings_;
+  const Zone zone_;
+  Rosters rosters_;
+  Rng rng_;
+  std::uint64_t queries_ = 0;
+};
+
+}  // namespace quorate::api::dns

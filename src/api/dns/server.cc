@@ -1,0 +1,122 @@
+#include "api/dns/server.h"
+
+#include <random>
+#include <vector>
+
+#include "api/dns/udp.h"
+#include "api/http/listener.h"
+#include "net/acceptor.h"
+
+namespace quorate::api::dns {
+namespace {
+
+// Messages behind their lengths (RFC 7766 §8). They are answered as the client takes the answers.
+class TcpSession final : public http::Session {
+ public:
+  TcpSession(Responder& responder, http::Connection& connection)
+      : responder_(responder), connection_(connection) {}
+
+  bool received(std::string_view data) override {
+    input_ += data;
+    if (input_.size() > kMostWaiting && !std::exchange(paused_, true))
+      connection_.transport().pause_reading();
+    return true;
+  }
+  bool produce(std::string& out, std::size_t about) override {
+    std::string_view rest = input_;
+    std::string response;
+    for (int turn = 0; out.size() < about && first(rest); ++turn) {
+      if (turn == kMostInATurn) {
+        connection_.flush_soon();
+        break;
+      }
+      const auto request = *first(rest);
+      if (!responder_.respond(request, Over::tcp, response)) return false;
+      append16(out, response.size());
+      out += response;
+      rest.remove_prefix(2 + request.size());
+    }
+    input_.erase(0, input_.size() - rest.size());
+    if (input_.size() <= kMostWaiting && std::exchange(paused_, false))
+      connection_.transport().resume_reading();
+    return true;
+  }
+  [[nodiscard]] bool over() const override { return ending_ && idle(); }
+  [[nodiscard]] bool idle() const override { return !first(input_); }
+  [[nodiscard]] bool reading_head() const override { return !input_.empty() && idle(); }
+  void tick(http::Clock::time_point) override {}
+  void begin_shutdown() override { ending_ = true; }
+  [[nodiscard]] http::Clock::time_point next_tick() const override { return http::Clock::time_point::max(); }
+
+ private:
+  static constexpr std::size_t kMostWaiting = 2 + 0xffff;
+  static constexpr int kMostInATurn = 256;
+
+  static std::optional<std::string_view> first(std::string_view bytes) {
+    if (bytes.size() < 2) return std::nullopt;
+    const std::size_t size =
+        std::size_t{static_cast<unsigned char>(bytes[0])} << 8U | static_cast<unsigned char>(bytes[1]);
+    return bytes.size() - 2 >= size ? std::optional(bytes.substr(2, size)) : std::nullopt;
+  }
+
+  Responder& responder_;
+  http::Connection& connection_;
+  std::string input_;
+  bool paused_ = false;
+  bool ending_ = false;
+};
+
+}  // namespace
+
+// As a handler it only keeps the accounts of its listeners, which speak no HTTP.
+struct Server::Impl final : http::Handler {
+  Impl(boost::asio::io_context& reactor, const models::consul::ConsulModel& model, Settings settings,
+       http::Limits its_limits)
+      : io(reactor), responder(model, std::move(settings), std::random_device()()), limits(its_limits) {
+    limits.idle_timeout = std::chrono::seconds(30);
+    limits.configurable = false;
+    backlog->limit = 64U << 20U;
+  }
+  void handle(http::Exchange& exchange) override { exchange.abort(); }
+
+  boost::asio::io_context& io;
+  Responder responder;
+  http::Limits limits;
+  std::vector<std::shared_ptr<UdpPort>> udp;
+  std::vector<std::unique_ptr<http::Listener>> tcp;
+};
+
+Server::Server(boost::asio::io_context& io, const models::consul::ConsulModel& model, Settings settings,
+               http::Limits limits)
+    : impl_(std::make_unique<Impl>(io, model, std::move(settings), limits)) {}
+Server::~Server() = default;
+
+std::expected<std::uint16_t, std::string> Server::listen(const std::string& host, std::uint16_t port) {
+  if (!impl_->responder.zone().valid()) {
+    return std::unexpected(
+        "the domain and the datacenter must make a name in DNS: letters, digits, '-' and '_', and dots only "
+        "in "
+        "the domain");
+  }
+  for (int attempt = 1;; ++attempt) {  // a port that is free for TCP may be taken for UDP
+    auto acceptor = net::open_acceptor(impl_->io, host == "localhost" ? "127.0.0.1" : host, port);
+    if (!acceptor) return std::unexpected(acceptor.error());
+    const auto where = acceptor->local_endpoint();
+    auto udp = std::make_shared<UdpPort>(impl_->io, impl_->responder);
+    if (const auto bound = udp->listen({where.address(), where.port()}); !bound) {
+      if (port == 0 && attempt < 16) continue;
+      return std::unexpected("cannot listen on " + net::to_string(where) + " for UDP: " + bound.error());
+    }
+    impl_->udp.push_back(std::move(udp));
+    auto& tcp = impl_->tcp.emplace_back(std::make_unique<http::Listener>(impl_->io, *impl_, impl_->limits));
+    tcp->speak([&responder = impl_->responder](http::Connection& connection) {
+      return std::make_unique<TcpSession>(responder, connection);
+    });
+    tcp->listen(std::move(*acceptor));
+    return where.port();
+  }
+}
+
+std::uint64_t Server::queries() const { return impl_->responder.queries(); }
+
+}  // namespace quorate::api::dns
