@@ -87,7 +87,7 @@ bool Zone::valid() const {
 }
 
 std::optional<Name> Zone::name(std::string_view subject, std::string_view kind) const {
-  const std::string text = lower(subject).append(".").append(kind) + suffix_;
+  const std::string text = std::string(subject).append(".").append(kind) + suffix_;
   const auto fits = [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.'; };
   return std::ranges::all_of(text, fits) ? name_of(text) : std::nullopt;
 }

@@ -155,21 +155,25 @@ class Responder::Answer {
   bool of_service(const Meaning& meaning, std::string_view owner, Type type, Section section) {
     const auto roster = responder_.rosters_.find(meaning, rights_);
     if (!roster) return ends_a_tag(meaning);
-    if (type == Type::srv) services(*roster, owner);
-    if (type != Type::a && type != Type::aaaa && type != Type::any && type != Type::cname) return true;
-    Pool& pool = type == Type::a ? roster->v4 : type == Type::aaaa ? roster->v6 : roster->addresses;
-    if (roster->addresses.targets.empty()) {  // a name with addresses can not be an alias too
+    if (type == Type::srv) {
+      services(*roster, owner);
+    } else if (roster->addresses.targets.empty()) {  // a name with addresses can not be an alias too
       alias(owner, roster->targets[roster->aliases.draw(0, responder_.rng_)].name(), type, section,
             roster->ttl);
-      return true;
-    }
-    for (std::size_t i = 0; type != Type::cname && i < pool.targets.size(); ++i) {
-      const std::string& address = roster->targets[pool.draw(i, responder_.rng_)].address;
-      if (i < most_ && response_.add(section, owner, type_of(address), roster->ttl, address)) continue;
-      left_out_ = left_out_ || section == Section::answer;
-      break;
+    } else if (type == Type::a || type == Type::aaaa || type == Type::any) {
+      addresses(*roster, owner, type, section);
     }
     return true;
+  }
+
+  void addresses(Roster& roster, std::string_view owner, Type type, Section section) {
+    Pool& pool = type == Type::a ? roster.v4 : type == Type::aaaa ? roster.v6 : roster.addresses;
+    for (std::size_t i = 0; i < pool.targets.size(); ++i) {
+      const std::string& address = roster.targets[pool.draw(i, responder_.rng_)].address;
+      if (i < most_ && response_.add(section, owner, type_of(address), roster.ttl, address)) continue;
+      left_out_ = left_out_ || section == Section::answer;
+      return;
+    }
   }
 
   // Each SRV record leaves room for its target's address: HAProxy takes no server without one.

@@ -119,7 +119,7 @@ TEST_F(Dns, NodesServersAndPointers) {
   EXPECT_THAT(ask("1.0.0.10.in-addr.arpa", Type::ptr).answer,
               ElementsAre(::testing::EndsWith("PTR n1.node.dc1.consul")));
   EXPECT_THAT(ask("2.2.0.10.in-addr.arpa", Type::ptr).answer,
-              ElementsAre(::testing::EndsWith("PTR web.service.dc1.consul")));
+              ElementsAre(::testing::EndsWith("PTR Web.service.dc1.consul")));
   std::string nibbles = "2.";
   for (int i = 0; i < 29; ++i) nibbles += "0.";
   EXPECT_THAT(ask(nibbles + "d.F.ip6.arpa", Type::ptr).answer,

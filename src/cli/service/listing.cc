@@ -132,8 +132,7 @@ void watch_services(Agents& agents, const ServiceChoice& choice, Format format) 
     std::uint64_t now = 0;
     if (std::from_chars(text.data(), text.data() + text.size(), now).ec != std::errc() || now == 0)
       throw Failure{kError, agents.current() + " tells no X-Consul-Index, so it can not be watched"};
-    // An index never falls, but a node may be behind the one that was asked before.
-    if (now <= index) continue;
+    if (now == index) continue;  // a lower one counts, since the cluster may have been restored
     index = now;
     print(format == Format::json ? json_line(answer->body) : service_changes(shown, rows));
     flush();

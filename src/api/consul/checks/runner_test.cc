@@ -156,7 +156,7 @@ TEST_F(Checks, ABrokenAnswerIsCritical) {
 }
 
 TEST_F(Checks, TheOutputIsTheEndOfTheBodyAsUtf8) {
-  EXPECT_THAT(answering("HTTP/1.1 200 OK\r\n\r\n" + std::string(9'000'000, 'a') + std::string(4096, 'b')),
+  EXPECT_THAT(answering("HTTP/1.1 200 OK\r\n\r\n" + std::string(8U << 20U, 'a') + std::string(4096, 'b')),
               Is(Status::passing, EndsWith("Output: " + std::string(4096, 'b'))));
   site.answers = {"HTTP/1.1 200 OK\r\n\r\nxxé€\xff"};
   auto small = page();

@@ -148,14 +148,14 @@ class HclParser {
   json::value literal() {
     const auto text = word();
     if (text == "true" || text == "false") return text == "true";
-    const char* end = text.data() + text.size();
+    const char* begin = text.data();
+    const char* end = begin + text.size();
     const auto whole = [&](std::from_chars_result read) { return read.ec == std::errc() && read.ptr == end; };
     const bool hex = text.starts_with("0x") || text.starts_with("0X");
     const int base = hex ? 16 : text.starts_with('0') ? 8 : 10;
-    if (std::int64_t number = 0; whole(std::from_chars(text.data() + (hex ? 2 : 0), end, number, base)))
+    if (std::int64_t number = 0; whole(std::from_chars(begin + (hex ? 2 : 0), end, number, base)))
       return number;
-    if (double number = 0; whole(std::from_chars(text.data(), end, number)) && std::isfinite(number))
-      return number;
+    if (double number = 0; whole(std::from_chars(begin, end, number)) && std::isfinite(number)) return number;
     fail("a value is expected; text and durations need double quotes");
   }
 
