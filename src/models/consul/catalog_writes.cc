@@ -127,7 +127,8 @@ void Writer::register_check(const Host& host, Check check) {
   if (check.id.empty()) refuse("Must provide a check's ID or name");
   if (!check.service_id.empty() && host.service(check.service_id) == nullptr) {
     refuse(check.by_agent ? fmt::format("ServiceID \"{}\" does not exist", check.service_id)
-                          : fmt::format("Unknown service '{}' for check '{}'", check.service_id, check.id));
+                          : fmt::format("Missing service registration: '{}' for check '{}'", check.service_id,
+                                        check.id));
   }
   require_right(host, check);
   const bool by_agent = check.by_agent;
@@ -196,14 +197,18 @@ void Writer::run(const Deregister& request) {
   if (request.node.empty()) refuse("Must provide node");
   const Host* host = store_.catalog.host(request.node);
   const bool owns_node = may_->writes(Resource::node, request.node);
+  const auto unknown = [&](const char* what, const std::string& id) {
+    result_.done = false;
+    if (!owns_node) result_.why = fmt::format("Unknown {} '{}'", what, id);  // the right to it is not known
+  };
   if (!request.service_id.empty()) {
     const Instance* instance = host ? host->service(request.service_id) : nullptr;
-    if (instance == nullptr) return void(result_.done = false);
+    if (instance == nullptr) return unknown("service", request.service_id);
     require(owns_node || may_->writes(Resource::service, instance->service.name));
     remove_service(*host, request.service_id);
   } else if (!request.check_id.empty()) {
     const Check* check = host ? host->check(request.check_id) : nullptr;
-    if (check == nullptr) return void(result_.done = false);
+    if (check == nullptr) return unknown("check", request.check_id);
     if (!owns_node) require_right(*host, *check);
     remove_check(*host, request.check_id);
   } else {
@@ -277,6 +282,7 @@ void Writer::run(Join& join) {
 void Writer::run(const NodeHealth& health) {
   const Host* host = store_.catalog.host(health.node);
   if (host == nullptr || host->node.agent.none()) return;
+  if (!health.agent.none() && health.agent != host->node.agent) return;
   if (health.liveness == Liveness::left) return remove_node(*host);
   set_check(*host, serf_check(health.liveness == Liveness::alive));
 }

@@ -52,8 +52,9 @@ enum class Liveness : std::uint8_t { alive, failed, left };
 struct NodeHealth {  // of a node that has joined; one that left goes with all that it has
   std::string node{};
   Liveness liveness = Liveness::alive;
+  NodeId agent{};  // if given, the verdict does not hit another agent that has taken the name since
 };
-BOOST_DESCRIBE_STRUCT(NodeHealth, (), (node, liveness))
+BOOST_DESCRIBE_STRUCT(NodeHealth, (), (node, liveness, agent))
 
 enum class Verb : std::uint8_t {
   set,

@@ -85,6 +85,7 @@ void Writer::in_txn(KeyOp& op) {
   if (key.empty()) refuse("Must provide key");
   const bool gets = op.verb == Verb::get || op.verb == Verb::get_or_empty;
   if (!gets) require(may_->reads(Resource::key, key));
+  if (op.verb == Verb::check_not_exists) require(may_->writes(Resource::key, key));  // as in Consul
   const std::optional<Entry> found = store_.entry(key);
   if (op.verb == Verb::get_or_empty) return tell(found.value_or(Entry{.key = key}), true);
   if (op.verb == Verb::check_not_exists) {

@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "models/consul/backup.h"
+
 namespace quorate::models::consul {
 namespace {
 
@@ -88,6 +90,14 @@ State load_state(const storage::Reader& reader) {
   if (!reader.get(table::meta, state_row, row)) return {};
   return *record_in<State>(Bytes::adopt(std::move(row)));
 }
+
+bool is_mark(storage::Table table, std::string_view key) {
+  return table == table::records && key.starts_with(static_cast<char>(Row::policy)) &&
+         key.substr(1) == management_policy;
+}
+
+bool is_entry(storage::Table table) { return table == table::entries; }
+std::uint64_t index_in(const storage::Reader& meta) { return load_state(meta).index; }
 
 std::unique_ptr<storage::Inspection> begin_inspection() { return std::make_unique<RowsInspection>(); }
 

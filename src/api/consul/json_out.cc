@@ -1,0 +1,117 @@
+#include "api/consul/json_out.h"
+
+#include <fmt/format.h>
+
+#include "api/consul/filter.h"
+
+namespace quorate::api::consul {
+namespace {
+
+// The length of the character that begins the text, which is not ASCII; 0 if it is no UTF-8 (RFC 3629 §4).
+std::size_t character_length(std::string_view text) {
+  const auto byte = [text](std::size_t i) {
+    return i < text.size() ? static_cast<unsigned char>(text[i]) : 0U;
+  };
+  const unsigned first = byte(0);
+  if (first < 0xc2 || first > 0xf4) return 0;
+  const unsigned low = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80;
+  const unsigned high = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : 0xbf;
+  if (byte(1) < low || byte(1) > high) return 0;
+  const std::size_t length = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
+  for (std::size_t i = 2; i < length; ++i) {
+    if ((byte(i) & 0xc0U) != 0x80) return 0;
+  }
+  return length;
+}
+
+}  // namespace
+
+void Json::separate() {
+  if (out_.empty()) return;
+  const char last = out_.back();
+  if (last != '[' && last != '{' && last != ':' && last != ',') out_.push_back(',');
+}
+
+Json& Json::open(char bracket) {
+  separate();
+  return close(bracket);
+}
+
+Json& Json::close(char bracket) {
+  out_.push_back(bracket);
+  return *this;
+}
+
+Json& Json::key(std::string_view name) { return value(name).close(':'); }
+
+Json& Json::raw(std::string_view json) {
+  separate();
+  out_.append(json);
+  return *this;
+}
+
+Json& Json::value(std::string_view text) {
+  open('"');
+  const char* done = text.begin();  // what lies before is written
+  for (const char* at = done; at != text.end();) {
+    const auto c = static_cast<unsigned char>(*at);
+    const bool plain = c >= ' ' && c < 0x80 && c != '"' && c != '\\' && c != '<' && c != '>' && c != '&';
+    if (const std::size_t length = plain ? 1 : character_length({at, text.end()}); length != 0) {
+      at += length;
+      continue;
+    }
+    out_.append(done, at);
+    done = ++at;
+    if (c == '"' || c == '\\' || c == '\n') {
+      out_.append({'\\', c == '\n' ? 'n' : static_cast<char>(c)});
+    } else {
+      out_.append(fmt::format("\\u{:04x}", c < 0x80 ? unsigned{c} : 0xfffdU));
+    }
+  }
+  out_.append(done, text.end());
+  return close('"');
+}
+
+Json& Json::value(const model::Names& names) {
+  open('[');
+  for (const std::string& name : names) value(name);
+  return close(']');
+}
+
+Json& Json::value(const model::Meta& meta) {
+  open('{');
+  for (const auto& [name, text] : meta) field(name, text);
+  return close('}');
+}
+
+bool Json::keep(const Filter& filter, std::size_t before, std::size_t begin) {
+  if (filter.passes(std::string_view(out_).substr(begin))) return true;
+  out_.resize(before);
+  return false;
+}
+
+std::string indented(std::string_view json) {
+  std::string out;
+  std::size_t depth = 0;
+  const auto line = [&] { out.append("\n").append(4 * depth, ' '); };
+  bool in_text = false;
+  for (std::size_t i = 0; i < json.size(); ++i) {
+    const char c = json[i];
+    const std::string_view two = json.substr(i, 2);
+    if (in_text ? c == '\\' : two == "[]" || two == "{}") {
+      out.append(two);
+      ++i;
+      continue;
+    }
+    if (c == '"') in_text = !in_text;
+    if (!in_text && (c == ']' || c == '}')) --depth, line();
+    out.push_back(c);
+    if (in_text) continue;
+    if (c == '[' || c == '{') ++depth;
+    if (c == '[' || c == '{' || c == ',') line();
+    if (c == ':') out.push_back(' ');
+  }
+  return out + "\n";
+}
+
+}  // namespace quorate::api::consul

@@ -1,0 +1,37 @@
+// The endpoints below /v1/, by their paths.
+#pragma once
+
+#include <span>
+#include <string_view>
+
+#include "api/consul/request.h"
+
+namespace quorate::api::consul {
+
+struct Agent {  // what endpoints work with; it outlives their plans
+  Backend& backend;
+  const Settings settings;
+
+  [[nodiscard]] const model::ConsulModel& state() const { return backend.model(); }
+  [[nodiscard]] const model::Catalog& catalog() const { return state().catalog(); }
+  void require_own(std::string_view datacenter) const;  // or none
+};
+
+struct Route {
+  std::string_view path;     // one that ends with '/' takes a subject
+  std::string_view methods;  // "GET,PUT"
+  Plan (*plan)(const Agent& agent, const Request& request);
+};
+
+[[nodiscard]] std::span<const Route> acl_routes();
+[[nodiscard]] std::span<const Route> agent_routes();
+[[nodiscard]] std::span<const Route> catalog_routes();
+[[nodiscard]] std::span<const Route> cluster_routes();
+[[nodiscard]] std::span<const Route> kv_routes();
+[[nodiscard]] std::span<const Route> query_routes();
+[[nodiscard]] std::span<const Route> session_routes();
+
+// Sets the request's subject. May fail().
+[[nodiscard]] Plan plan_for(const Agent& agent, Request& request);
+
+}  // namespace quorate::api::consul

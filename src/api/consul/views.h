@@ -1,0 +1,74 @@
+// The answers to reads. One is made once, serves everybody who asks the same until its topic changes, and
+// wakes those who wait only if it is another answer then.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <list>
+#include <memory>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include <boost/asio/steady_timer.hpp>
+
+#include "api/consul/request.h"
+
+namespace quorate::api::consul {
+
+// What a read gives this caller now, with its index.
+[[nodiscard]] Reply render(const model::ConsulModel& state, const Read& read,
+                           const std::optional<model::Caller>& caller);
+
+class Views {
+  struct View;
+
+ public:
+  class Waiter {
+   public:
+    virtual ~Waiter() = default;
+    virtual void wake(const Reply& reply) = 0;  // it waits no more then
+
+   private:
+    friend class Views;
+    View* view_ = nullptr;
+    std::list<Waiter*>::iterator place_;
+    std::uint64_t index_ = 0;
+    std::uint64_t version_ = 0;  // of the answer that the client has; 0: not known
+  };
+
+  // Answers that nobody waits on are kept up to `most_bytes`.
+  Views(boost::asio::io_context& io, model::ConsulModel& state, std::size_t most_bytes);
+  ~Views();
+
+  [[nodiscard]] bool has(const std::string& key) const { return all_.contains(key); }
+  // `key` names all that the answer depends on beside the state. The reply is good until the next call.
+  const Reply& look(const std::string& key, const Read& read, const std::optional<model::Caller>& caller);
+  // Right after look(): wakes the waiter when the answer has changed and its index is above `index`.
+  void wait(const std::string& key, std::uint64_t index, Waiter& waiter);
+  void leave(Waiter& waiter);  // if it waits
+  void wake_all();             // with the answers as they are
+
+  [[nodiscard]] std::size_t waiting() const { return waiting_; }
+  [[nodiscard]] std::uint64_t renderings() const { return renderings_; }
+
+ private:
+  void outdate(View& view);
+  void refresh(View& view);
+  void refresh_due();
+  void drop(const View& view);
+
+  model::ConsulModel& state_;
+  std::size_t most_bytes_;
+  std::unordered_map<std::string, std::unique_ptr<View>> all_;
+  std::vector<std::string> due_;  // keys of outdated views with waiters
+  boost::asio::steady_timer timer_;
+  std::chrono::steady_clock::time_point rest_until_;
+  model::Watches::Handle of_acls_;
+  std::size_t bytes_ = 0;
+  std::size_t sweep_at_;
+  std::size_t waiting_ = 0;
+  std::uint64_t renderings_ = 0;
+};
+
+}  // namespace quorate::api::consul

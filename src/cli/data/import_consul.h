@@ -1,0 +1,13 @@
+// `quorate import consul`, and `quorate snapshot save` of a keyspace with Consul's model.
+#pragma once
+
+#include <string>
+
+#include "cli/command.h"
+
+namespace quorate::cli {
+
+void add_consul_import(Command& command);
+int save_consul_snapshot(const Command& command, const std::string& token, const std::string& path);
+
+}  // namespace quorate::cli

@@ -1,0 +1,49 @@
+// [keyspace.consul] of a configuration file. The names are Consul's where it has the setting.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/time.h"
+#include "net/address.h"
+
+namespace quorate::server {
+
+class Section;
+struct Keyspace;
+
+struct Consul {
+  std::string datacenter = "dc1";
+  std::string advertise;  // the node's address in the catalog; empty: the host where its peers reach it
+  std::map<std::string, std::string> node_meta;
+  std::vector<std::string> services;  // files and directories with definitions
+  std::uint64_t kv_max_value_size = 512U << 10U;
+  Duration session_ttl_min = 10s;
+
+  bool acl = false;
+  bool default_allow = true;
+  std::string initial_management_token;
+  std::string default_token;
+  std::string dns_token;  // empty: the default one
+
+  std::vector<net::Address> listen_dns;
+  std::string domain = "consul";
+  Duration node_ttl{};
+  std::map<std::string, Duration> service_ttl;
+  bool only_passing = false;
+  std::uint64_t udp_answer_limit = 3;
+  bool enable_truncate = false;
+
+  std::vector<std::string> check_targets;
+  std::string check_ca;
+  std::string check_certificate;
+  std::string check_key;
+};
+
+// Of the table of a keyspace whose other settings have been read. Null if it has another model.
+[[nodiscard]] std::shared_ptr<const Consul> read_consul(Section& section, const Keyspace& keyspace);
+
+}  // namespace quorate::server
