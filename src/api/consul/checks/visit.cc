@@ -123,7 +123,8 @@ class Visit : public std::enable_shared_from_this<Visit> {
 }  // namespace
 
 std::string not_allowed(const boost::asio::ip::address& address) {
-  return address.to_string() + " is not among the addresses that checks may dial (check_targets)";
+  return address.to_string() +
+         " is not among the addresses that checks may dial (`targets` in [keyspace.consul.checks])";
 }
 
 Pending visit(Route route, Place place, std::shared_ptr<Dialogue> dialogue, Visited done) {
