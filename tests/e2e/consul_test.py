@@ -84,8 +84,8 @@ def a_watch_wakes_only_when_its_answer_changes() -> None:
 
 
 def locks_services_and_indexes_outlast_the_leader() -> None:
-    for protocol in ('raft', 'zab'):
-        with Agents(3, protocol=protocol) as agents:
+    for protocol, count in (('raft', 3), ('pbft', 4)):
+        with Agents(count, protocol=protocol) as agents:
             nodes = agents.start()
             leader = agents.leader()
             other = next(node for node in nodes if node is not leader)

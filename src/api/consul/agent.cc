@@ -105,18 +105,29 @@ class Verdict {
   int worst_ = 0;
 };
 
+std::vector<const model::Instance*> own_instances(const Agent& agent, const std::string& wanted,
+                                                  bool by_name) {
+  const model::Host& host = own_host(agent);
+  auto all = by_name ? agent.catalog().instances(wanted) : std::vector{host.service(wanted)};
+  std::erase_if(all, [&](const model::Instance* each) {
+    return each == nullptr || each->host != &host || each->service.id == model::server_service ||
+           (by_name && each->service.name != wanted);
+  });
+  return all;
+}
+
 template <bool by_name>
 Plan agent_health(const Agent& agent, const Request& request) {
   const std::string wanted = request.named(by_name ? "service Name" : "serviceID");
   const bool text = request.has("format") ? request.get("format") == "text" : request.wants_text;
-  return of_own_host(agent, [wanted, text](const model::Host& host, const model::Authorizer& may) {
+  return of_own_host(agent, [&agent, wanted, text](const model::Host& host, const model::Authorizer& may) {
     if (by_name) require(may.reads(Resource::service, wanted));
     Json out;
     Verdict of_all;
     bool found = false;
     if (by_name) out.open('[');
-    for (const auto& [id, each] : host.services) {
-      if ((by_name ? each.service.name : id) != wanted || id == model::server_service) continue;
+    for (const model::Instance* instance : own_instances(agent, wanted, by_name)) {
+      const model::Instance& each = *instance;
       require(may.reads(Resource::service, each.service.name));
       found = true;
       Verdict own;

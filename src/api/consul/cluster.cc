@@ -60,8 +60,8 @@ Plan agent_self(const Agent& agent, const Request&) {
                                     {"leader", word(standing.leader == node.agent)},
                                     {"leader_addr", leader_address(standing)},
                                     {"server", word(serves)}});
-    out.field("raft", model::Meta{{"applied_index", std::to_string(standing.applied)},
-                                  {"term", std::to_string(standing.term)}});
+    out.field("log", model::Meta{{"applied_index", std::to_string(standing.applied)},
+                                 {"term", std::to_string(standing.term)}});
     out.field("catalog", model::Meta{{"index", std::to_string(agent.state().index())},
                                      {"joined", word(agent.catalog().host(node.name) != nullptr)}});
     return out.close('}').field("Meta", node.meta).close('}').reply();

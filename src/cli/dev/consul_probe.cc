@@ -28,8 +28,8 @@ class ConsulProbe final : public DevProbe {
       return std::string(self.at("Stats").at(part).at(name).as_string());
     };
     if (stat("catalog", "joined") != "true") return std::nullopt;
-    return Sighting{stat("consul", "leader") == "true" ? node_ : 0, std::stoull(stat("raft", "term")),
-                    std::stoull(stat("catalog", "index")), std::stoull(stat("raft", "applied_index"))};
+    return Sighting{stat("consul", "leader") == "true" ? node_ : 0, std::stoull(stat("log", "term")),
+                    std::stoull(stat("catalog", "index")), std::stoull(stat("log", "applied_index"))};
   } catch (const std::exception&) {  // something else listens there
     return std::nullopt;
   }

@@ -73,6 +73,12 @@ void Writer::require_right(const Host& host, const Check& check) const {
                               : may_->writes(Resource::node, host.node.name));
 }
 
+// Rules tell cases apart, and names do not. Another spelling must not get around a rule.
+bool Writer::writes_node(Resource resource, const std::string& name) const {
+  const Host* host = store_.catalog.host(name);
+  return may_->writes(resource, name) && (host == nullptr || may_->writes(resource, host->node.name));
+}
+
 void Writer::set_node(Node node) {
   if (node.name.empty()) refuse("Must provide node");
   if (node.name.contains('\0')) refuse("A node's name may not hold a zero byte");
@@ -91,7 +97,7 @@ void Writer::set_node(Node node) {
     }
   }
   if (!changes(node, host ? &host->node : nullptr)) return;
-  require(may_->writes(Resource::node, node.name));
+  require(writes_node(Resource::node, node.name));
   if (const Host* renamed = store_.catalog.host_with_id(node.id); renamed != nullptr && renamed != host) {
     require(may_->writes(Resource::node, renamed->node.name));
     if (host == nullptr) node.index.create = renamed->node.index.create;
@@ -196,7 +202,7 @@ void Writer::remove_node(const Host& host) {
 void Writer::run(const Deregister& request) {
   if (request.node.empty()) refuse("Must provide node");
   const Host* host = store_.catalog.host(request.node);
-  const bool owns_node = may_->writes(Resource::node, request.node);
+  const bool owns_node = writes_node(Resource::node, request.node);
   const auto unknown = [&](const char* what, const std::string& id) {
     result_.done = false;
     if (!owns_node) result_.why = fmt::format("Unknown {} '{}'", what, id);  // the right to it is not known
@@ -209,6 +215,7 @@ void Writer::run(const Deregister& request) {
   } else if (!request.check_id.empty()) {
     const Check* check = host ? host->check(request.check_id) : nullptr;
     if (check == nullptr) return unknown("check", request.check_id);
+    require(owns_node || !check->service_id.empty());
     if (!owns_node) require_right(*host, *check);
     remove_check(*host, request.check_id);
   } else {
@@ -287,7 +294,19 @@ void Writer::run(const NodeHealth& health) {
   set_check(*host, serf_check(health.liveness == Liveness::alive));
 }
 
+// What an operation names takes a right, whether it is there or not. What is there may take another.
+void Writer::require_right(const CatalogOp& op) const {
+  if (const auto* node = std::get_if<Node>(&op.record)) {
+    require(may_->writes(Resource::node, node->name));
+  } else if (const auto* service = std::get_if<Service>(&op.record)) {
+    require(may_->writes(Resource::service, service->name));
+  } else if (std::get<Check>(op.record).service_id.empty()) {
+    require(may_->writes(Resource::node, op.node));
+  }
+}
+
 void Writer::in_txn(CatalogOp& op) {
+  if (op.verb != Verb::get) require_right(op);
   const Subject subject = subject_of(op, store_.catalog);
   const bool as_expected = subject.expected == (subject.there ? subject.there->modify : 0);
   switch (op.verb) {

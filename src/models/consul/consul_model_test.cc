@@ -169,6 +169,24 @@ TEST_F(ConsulModelTest, TheMostExactRuleCounts) {
   EXPECT_EQ(run(key(Verb::set, "a/a"), caller).fault, Fault::denied);
 }
 
+TEST_F(ConsulModelTest, AnotherSpellingGetsAroundNoRule) {
+  run(instance("db", "d1", "db"));
+  run(SetPolicy{{.id = "p", .name = "p", .rules = {{Resource::node, "db", false, Access::deny}}}, true});
+  run(SetToken{{.accessor = "a", .secret = "s", .policies = {"p"}}});
+  const Caller caller{.secret = "s", .default_allow = true};
+  EXPECT_EQ(run(Deregister{"DB"}, caller).fault, Fault::denied);
+  EXPECT_EQ(run(instance("DB", "d1", "db"), caller).fault, Fault::denied);
+}
+
+TEST_F(ConsulModelTest, WhatATransactionReadsIsBounded) {
+  run(KeyOp{Verb::set, {.key = "k", .value = Bytes::adopt(std::string(512U << 10U, 'v'))}});
+  Txn txn;
+  txn.ops.assign(63, key(Verb::get_tree, ""));
+  EXPECT_EQ(run(txn).records.size(), 63U);
+  txn.ops.emplace_back(key(Verb::get, "k"));
+  EXPECT_EQ(run(txn).errors.size(), 1U);
+}
+
 TEST_F(ConsulModelTest, ATemplateIsFilledIn) {
   run(instance("n", "w1", "web", {"blue"}));
   run(instance("n", "w2", "web", {"green"}));

@@ -6,13 +6,23 @@
 #include "models/consul/writer.h"
 
 namespace quorate::models::consul {
+namespace {
+
+// Every member builds the result of a transaction, and again when it replays its log.
+constexpr std::size_t most_bytes_read = 32U << 20U;
+constexpr std::size_t sizeof_a_record = 256;
+
+}  // namespace
 
 void Writer::erase_tree(const std::string& prefix) {
   require(may_->writes_all_keys(prefix));
   std::vector<std::pair<std::string, std::string>> all;
   store_.entries(prefix,
                  [&](Entry&& entry) { all.emplace_back(std::move(entry.key), std::move(entry.session)); });
-  for (const auto& [key, holder] : all) store_.erase_entry(key, holder);
+  for (const auto& [key, holder] : all) {
+    store_.erase_entry(key, holder);
+    if (!in_txn_) store_.keep();  // or all values would be in memory at once
+  }
 }
 
 // False: its condition does not hold. Else `entry` is what the key has now.
@@ -61,6 +71,8 @@ void Writer::in_txn(KeyOp& op) {
   const std::string key = op.entry.key;
   const auto tell = [this](Entry entry, bool with_value) {
     if (!with_value) entry.value = {};
+    bytes_read_ += sizeof_a_record + entry.key.size() + entry.value.size();
+    if (bytes_read_ > most_bytes_read) refuse("the transaction reads more than 32 MiB");
     if (may_->reads(Resource::key, entry.key)) result_.records.emplace_back(std::move(entry));
   };
   const auto write = [&](const char* what, std::string_view why) {

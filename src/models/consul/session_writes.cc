@@ -21,7 +21,7 @@ void Writer::run(CreateSession& create) {
   if (session.id.empty() || session.id != lower(session.id) || session.id.contains('\0') ||
       store_.directory.sessions.contains(session.id) || session.ttl < 0s || session.ttl > longest_session_ttl)
     refuse("the session's id or TTL is not valid", Fault::malformed);
-  require(may_->writes(Resource::session, session.node));
+  require(writes_node(Resource::session, session.node));
   const Host& host = host_named(session.node);
   for (const Names* ids : {&session.node_checks, &session.service_checks}) {
     for (const std::string& id : *ids) {

@@ -87,6 +87,7 @@ class Store {
   void begin(storage::Transaction& txn) { txn_ = &txn; }
   [[nodiscard]] std::uint64_t now() const { return state.index + 1; }  // the index of what it changes
   void roll_back();
+  void keep() { undo_.clear(); }  // what is written so far will not be taken back
   void end();
   void settle(storage::Transaction& txn);
   void tell(Watches& watches);  // of what has changed since the last call

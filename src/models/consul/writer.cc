@@ -39,15 +39,18 @@ void Writer::run(const Tick& tick) {
   }
 }
 
-// As in Consul, the operations behind a failed one are tried too, and each failure is told.
+// As in Consul, the operations behind a failed one are tried too. Each failure is told, or else each denial.
 void Writer::run(Txn& txn) {
+  in_txn_ = true;
+  std::vector<OpError> denials;
   for (std::uint32_t i = 0; i < txn.ops.size(); ++i) {
     try {
       std::visit([this](auto& op) { in_txn(op); }, txn.ops[i]);
     } catch (Refusal& refusal) {
-      result_.errors.push_back({i, std::move(refusal.why)});
+      (refusal.fault == Fault::denied ? denials : result_.errors).push_back({i, std::move(refusal.why)});
     }
   }
+  if (!denials.empty()) result_.errors = std::move(denials);
   if (result_.errors.empty()) return;
   store_.roll_back();
   result_.records.clear();

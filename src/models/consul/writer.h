@@ -51,6 +51,8 @@ class Writer {
   void tell_of(const CatalogOp& op);
   [[nodiscard]] const Host& host_named(std::string_view node) const;
   void require_right(const Host& host, const Check& check) const;
+  void require_right(const CatalogOp& op) const;
+  [[nodiscard]] bool writes_node(Resource resource, const std::string& name) const;
   void set_node(Node node);
   void set_service(const Host& host, Service service);
   void register_check(const Host& host, Check check);
@@ -86,6 +88,8 @@ class Writer {
   std::optional<Duration> agreed_time_;
   std::shared_ptr<const Authorizer> may_ = Authorizer::everything();
   Result result_;
+  bool in_txn_ = false;
+  std::size_t bytes_read_ = 0;  // of keys and values, by a transaction
 };
 
 }  // namespace quorate::models::consul
