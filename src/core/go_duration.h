@@ -33,7 +33,7 @@ namespace quorate {
     total += count * unit->second;
   }
   constexpr double century = 100.0 * 365 * 24 * 3600 * 1e9;
-  if (total > century) return std::nullopt;
+  if (!(total <= century)) return std::nullopt;  // or it is "nan"
   return std::chrono::duration_cast<Duration>(std::chrono::nanoseconds(static_cast<std::int64_t>(total)));
 }
 

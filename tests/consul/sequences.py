@@ -204,14 +204,15 @@ class Generator:
         return request
 
     def of_queries(self) -> Request:
-        name, known = self.one('q1', 'q2', 'qt-'), self.one(*self.queries[-2:])
+        name, known = self.one('q1', 'q2', 'qt-', ''), self.one(*self.queries[-2:])
         service = {'Service': self.one(*SERVICES), **self.some(OnlyPassing=True, Tags=[self.one('a', '!b')], ServiceMeta={'k': 'v'})}
-        query = {'Name': name, 'Service': service, **self.some(DNS={'TTL': '5s'})}
+        query = {'Name': name, 'Service': service, **self.some(DNS={'TTL': '5s'}, Session=self.session())}
         if name == 'qt-':
             query |= {'Template': {'Type': 'name_prefix_match', 'Regexp': '^qt-(.*)$'},
                       'Service': service | {'Service': self.one('${name.suffix}', '${match(1)}')}}
         request: Request = self.one(
             ('POST', 'query', query), ('PUT', f'query/{known}', query), ('DELETE', f'query/{known}', None), ('GET', 'query', None),
+            ('GET', f'query/{known}', None),
             *[('GET', f'query/{self.one("q1", "Q2", "qt-web", "none")}/{self.one("execute", "execute", "explain")}', None)] * 3)
         return request
 

@@ -104,6 +104,27 @@ def locks_services_and_indexes_outlast_the_leader() -> None:
             assert len({node.call('GET', 'health/service/web').index for node in nodes}) == 1
 
 
+def a_dead_server_is_replaced() -> None:
+    with Agents(3) as agents:
+        first, _, dead = agents.start()
+        dead.put('agent/service/register', {'Name': 'web'})
+        dead.kill()
+        wait_for('its services to go', lambda: first.call('DELETE', f'operator/raft/peer?address=127.0.0.1:{dead.peer}')
+                 and ids(first, 'web') == [], 120)
+        new = Node(agents.folder, 4)
+        agents.nodes[2] = new
+        new.config.write_text(
+            f'[node]\nname = "n4"\njoin = true\ndata = "n4"\nlisten = "127.0.0.1:{new.peer}"\npeers = "1=127.0.0.1:{first.peer}"\n'
+            f'[[keyspace]]\nname = "default"\nmodel = "consul"\nlisten = "127.0.0.1:{new.port}"\nelection_timeout = "1s"\n')
+        peer = f'operator/raft/peer?address=127.0.0.1:{new.peer}'
+        wait_for('its admission', lambda: first.put(peer + '&voter=false') is None)
+        agents.start()
+        wait_for('its vote', lambda: first.put(peer) is None)
+        servers = new.get('operator/raft/configuration')['Servers']
+        assert sorted((each['Node'], each['Voter']) for each in servers) == [('n1', True), ('n2', True), ('n4', True)]
+        assert [each['Name'] for each in new.get('agent/members')] == ['n1', 'n2', 'n4']
+
+
 def without_a_quorum_only_stale_reads_are_answered() -> None:
     with Agents(3) as agents:
         first, *others = agents.start()
@@ -185,7 +206,8 @@ def a_token_has_the_rights_of_its_policies() -> None:
         for method, path, body in (('GET', 'kv/other', None), ('DELETE', 'kv/?recurse', None), ('GET', 'snapshot', None),
                                    ('PUT', 'agent/service/register', {'Name': 'db'}), ('GET', 'acl/tokens', None),
                                    ('PUT', 'session/create', None), ('PUT', 'acl/token', {}), ('GET', 'agent/self', None),
-                                   ('PUT', 'catalog/deregister', {'Node': 'n1'}), ('PUT', 'acl/bootstrap', None)):
+                                   ('PUT', 'catalog/deregister', {'Node': 'n1'}), ('PUT', 'acl/bootstrap', None),
+                                   ('DELETE', f'operator/raft/peer?address=127.0.0.1:{node.peer}', None)):
             assert node.call(method, path, body, secret).status == 403, path
         watch = node.send('GET', 'health/service/web?index=1000000', token=secret)
         blocked(node, 1)
@@ -210,6 +232,7 @@ def bad_requests_get_a_sentence() -> None:
             ('PUT', 'catalog/deregister', {'Node': 'n1', 'Service': 'a'}, 400, 'unknown field'),
             ('PUT', 'kv/big', 'x' * 524289, 413, 'max size: 524288'),
             ('PUT', 'txn', [{'KV': {'Verb': 'set', 'Key': 'k', 'Value': '?'}}], 400, 'base64'),
+            ('GET', 'kv/k?wait=nans', None, 400, 'Invalid wait time'),
             ('GET', 'kv/%zz', None, 400, 'hexadecimal'),
             ('GET', 'catalog/nodes?filter=' + '(' * 5000, None, 500, 'nested'),
             ('GET', 'catalog/nodes?ns=team', None, 400, 'no namespaces'),
@@ -268,7 +291,7 @@ def the_api_is_served_over_tls() -> None:
 
 
 TESTS = [dev_starts_three_agents, a_watch_wakes_only_when_its_answer_changes, locks_services_and_indexes_outlast_the_leader,
-         without_a_quorum_only_stale_reads_are_answered, sessions_and_ttl_checks_expire,
+         a_dead_server_is_replaced, without_a_quorum_only_stale_reads_are_answered, sessions_and_ttl_checks_expire,
          the_agent_runs_its_checks_and_reads_its_files, a_token_has_the_rights_of_its_policies, bad_requests_get_a_sentence,
          keys_are_imported_and_a_snapshot_is_restored, the_api_is_served_over_tls]
 

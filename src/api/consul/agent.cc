@@ -118,7 +118,7 @@ std::vector<const model::Instance*> own_instances(const Agent& agent, const std:
 
 template <bool by_name>
 Plan agent_health(const Agent& agent, const Request& request) {
-  const std::string wanted = request.named(by_name ? "service Name" : "serviceID");
+  const std::string& wanted = request.named(by_name ? "service Name" : "serviceID");
   const bool text = request.has("format") ? request.get("format") == "text" : request.wants_text;
   return of_own_host(agent, [&agent, wanted, text](const model::Host& host, const model::Authorizer& may) {
     if (by_name) require(may.reads(Resource::service, wanted));
@@ -163,7 +163,7 @@ Plan check_register(const Agent& agent, const Request& request) {
 template <bool of_service>
 Plan agent_deregister(const Agent& agent, const Request& request) {
   const char* what = of_service ? "service" : "check";
-  const std::string id = request.named(of_service ? "service ID" : "check ID");
+  const std::string& id = request.named(of_service ? "service ID" : "check ID");
   if (id == (of_service ? model::server_service : model::serf_health)) unknown(what, id);
   return Write{model::Deregister{agent.settings.node.name, of_service ? id : "", of_service ? "" : id},
                [what, id](const model::Result& result) {

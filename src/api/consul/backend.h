@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdint>
 #include <expected>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -44,6 +45,7 @@ struct Settings {
 struct Standing {
   struct Server {
     NodeId id;
+    std::string uuid;
     std::string address;  // where its peers reach it
     bool voter = true;
   };
@@ -52,6 +54,14 @@ struct Standing {
   std::uint64_t term = 0;
   std::uint64_t applied = 0;
 };
+
+struct ServerChange {
+  std::string address;  // where its peers reach it; empty: `id` names it
+  std::string id;
+  bool remove = false;  // else it is added, or gets this role
+  bool voter = true;
+};
+using ServerChanged = std::function<void(std::expected<void, std::string>)>;
 
 class Backend {
  public:
@@ -62,6 +72,7 @@ class Backend {
 
   virtual void propose(Bytes command, replica::Done done) = 0;
   virtual void read(replicated_log::ReadMode mode, replica::ReadDone done) = 0;
+  virtual void change_server(const ServerChange& change, ServerChanged done) = 0;
   [[nodiscard]] virtual model::ConsulModel& model() = 0;
   [[nodiscard]] virtual Standing standing() const = 0;
   // Since when no leader is known; nothing while one is.

@@ -217,7 +217,7 @@ Plan health_checks(const Agent& agent, const Request& request) {
 }
 
 Plan health_state(const Agent& agent, const Request& request) {
-  const std::string state = request.named("check state");
+  const std::string& state = request.named("check state");
   return Read{{Kind::checks},
               [select = Selection(agent, request, Shape::check), state](const model::Authorizer& may) {
                 Json out;

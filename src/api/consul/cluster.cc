@@ -113,12 +113,21 @@ Plan raft_configuration(const Agent& agent, const Request&) {
       for (const model::Instance* each : agent.catalog().instances(model::server_service)) {
         if (each->node().agent == server.id) node = each->node();
       }
-      out.open('{').field("ID", node.id).field("Node", node.name).field("Address", server.address);
+      out.open('{').field("ID", server.uuid).field("Node", node.name).field("Address", server.address);
       out.field("Leader", server.id == standing.leader).field("ProtocolVersion", "3");
       out.field("Voter", server.voter).close('}');
     }
     return out.close(']').field("Index", standing.applied).close('}').reply();
   });
+}
+
+// PUT is Quorate's own: there is no gossip by which a server could add itself.
+Plan server_peer(const Agent&, const Request& request) {
+  ServerChange change{std::string(request.get("address")), model::lower(request.get("id")),
+                      request.method == "DELETE", !request.has("voter") || request.flag("voter")};
+  if (change.address.empty() == change.id.empty() || (!change.remove && change.address.empty()))
+    fail(400, "Must specify either ?address with HOST:PORT of the peer, or ?id of a peer to remove");
+  return change;
 }
 
 Plan snapshot(const Agent&, const Request& request) {
@@ -134,6 +143,7 @@ constexpr Route cluster_table[] = {
     {"status/leader", "GET", status_leader},
     {"status/peers", "GET", status_peers},
     {"operator/raft/configuration", "GET", raft_configuration},
+    {"operator/raft/peer", "PUT,DELETE", server_peer},
     {"snapshot", "GET,PUT", snapshot},
     {"catalog/datacenters", "GET",
      [](const Agent& agent, const Request&) -> Plan {

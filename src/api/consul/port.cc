@@ -170,6 +170,21 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
     when_current(&Call::begin_backup);
   }
 
+  void carry_out(ServerChange change) {
+    change_ = std::make_unique<ServerChange>(std::move(change));
+    when_current(&Call::change_server);
+  }
+
+  void change_server() {
+    guarded([this] {
+      const auto may = backend().model().authorizer(request_.caller);
+      require(may && may->writes(model::Resource::operator_));
+      backend().change_server(*change_, [self = boost::intrusive_ptr(this)](const auto& changed) {
+        self->send(changed ? Reply() : Reply{500, Bytes::copy(changed.error())});
+      });
+    });
+  }
+
   void when_current(void (Call::*next)()) {
     // A token that is not known here may be newer than this node's state.
     const bool unknown_token =
@@ -279,6 +294,7 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
   std::string after_hash_;
   Duration wait_{};
   std::unique_ptr<Copy> backup_;
+  std::unique_ptr<ServerChange> change_;
 };
 
 Port::Port(boost::asio::io_context& io, Backend& backend, Settings settings, http::Access::Rules rules,

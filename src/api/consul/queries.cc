@@ -62,6 +62,9 @@ model::Query query_in(const Request& request, std::string id) {
   service.refuse({"Connect", "Peer", "SamenessGroup"}, "Quorate has no Connect and no peers");
   service.refuse_tenants();
   if (query.service.empty()) bad_query("Must provide a Service name to query");
+  // Anybody may make one without a name, so it must end some day.
+  if (query.name.empty() && !query.is_template && query.session.empty())
+    bad_query("Must be bound to a session");
   if (query.token == hidden_token)
     bad_query("Bad Token '<hidden>': the query was read without the right to its token");
   const auto ttl = query.dns_ttl_text.empty() ? Duration() : duration_in(query.dns_ttl_text);
@@ -82,9 +85,7 @@ Plan all_queries(const Agent& agent, const Request& request) {
   if (request.method == "POST") {
     const std::string id = random_uuid();
     model::Query query = query_in(request, id);
-    // Where anybody may make one without a name, it must end some day.
-    if (request.caller && query.name.empty() && !query.is_template && query.session.empty())
-      bad_query("Must be bound to a session");
+
     return Write{model::SetQuery{std::move(query), true},
                  [id](const model::Result&) { return Json().open('{').field("ID", id).close('}').reply(); }};
   }

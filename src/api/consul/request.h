@@ -67,7 +67,7 @@ struct Write {
 
 struct Backup {};
 
-using Plan = std::variant<Reply, Read, Write, Backup>;
+using Plan = std::variant<Reply, Read, Write, Backup, ServerChange>;
 
 [[nodiscard]] Reply json_reply(std::string text, int status = 200);
 [[nodiscard]] Reply empty_reply(const model::Result& result);

@@ -11,7 +11,8 @@ constexpr std::string_view no_mesh =
     "Connect, its intentions and its config entries. Envoy and gRPC find services by xDS on this port";
 constexpr std::string_view no_federation = "federation: a keyspace is one datacenter";
 constexpr std::string_view no_logins = "roles, auth methods and legacy ACLs: give policies to tokens";
-constexpr std::string_view no_gossip = "Consul's gossip and autopilot: use `quorate member`";
+constexpr std::string_view no_gossip =
+    "Consul's gossip and autopilot: add and remove servers at /v1/operator/raft/peer";
 
 constexpr std::pair<std::string_view, std::string_view> left_out[] = {
     {"connect/", no_mesh},

@@ -10,11 +10,11 @@
 #include "api/etcd/metrics.h"
 #include "api/etcd/process_metrics.h"
 #include "api/xds/ads.h"
-#include "core/codec.h"
 #include "replica/state_inspection.h"
 #include "server/consul/consul_checks.h"
 #include "server/consul/consul_config.h"
 #include "server/consul/consul_presence.h"
+#include "server/consul/consul_servers.h"
 #include "server/listeners.h"
 #include "server/metrics.h"
 #include "storage/backup.h"
@@ -219,19 +219,9 @@ class ConsulKeyspace final : public Service, private Backend {
         std::make_unique<replica::StateInspection>(model().inspection()));
   }
 
-  api::consul::Standing standing() const override {
-    const auto status = served_.keyspace.status();
-    api::consul::Standing standing{
-        .servers = {}, .leader = status.leader, .term = status.epoch.value, .applied = status.applied.value};
-    for (const Member& member : status.membership.members) {
-      const auto info = codec::decode<NodeInfo>(member.context).value_or(NodeInfo());
-      // A cluster of one may have no port for peers. Clients take an empty address for "no leader".
-      const auto& urls = info.peer_urls.empty() ? served_.config.client_urls : info.peer_urls;
-      const auto address = net::parse_own_address(urls.front());
-      standing.servers.push_back(
-          {member.id, address ? net::to_string(*address) : urls.front(), member.role == Role::voter});
-    }
-    return standing;
+  api::consul::Standing standing() const override { return standing_of(served_); }
+  void change_server(const api::consul::ServerChange& change, api::consul::ServerChanged done) override {
+    server::change_server(served_, change, std::move(done));
   }
 
   void write_metrics(std::string& out) const override {
