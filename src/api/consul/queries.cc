@@ -85,7 +85,6 @@ Plan all_queries(const Agent& agent, const Request& request) {
   if (request.method == "POST") {
     const std::string id = random_uuid();
     model::Query query = query_in(request, id);
-
     return Write{model::SetQuery{std::move(query), true},
                  [id](const model::Result&) { return Json().open('{').field("ID", id).close('}').reply(); }};
   }
