@@ -38,7 +38,7 @@ add_dependencies(library ${installed})
 install(TARGETS ${installed}
         EXPORT quorateTargets ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library)
 install(EXPORT quorateTargets NAMESPACE quorate:: DESTINATION ${QUORATE_INSTALL_PACKAGE} COMPONENT library)
-foreach(folder core quorum storage tls models crypto agreement commit gossip chain replog registry replica node net runtime)
+foreach(folder core quorum storage tls models crypto proof agreement commit gossip chain replog registry replica node net runtime)
   install(DIRECTORY src/${folder} DESTINATION ${QUORATE_INSTALL_INCLUDE} COMPONENT library
           FILES_MATCHING PATTERN "*.h" PATTERN "test_*.h" EXCLUDE PATTERN "explored*.h" EXCLUDE
           REGEX "/(etcd|znode|bolt|replog/testing|liar[a-z_]*\\.h)$" EXCLUDE)

@@ -13,6 +13,8 @@ quorate_library(replica
           snapshot_receiver.cc
           digests.cc
           catching_up.cc
+          certifier.cc
+          enrolment.cc
           lineage.cc
           state.cc
           state_inspection.cc
@@ -23,7 +25,7 @@ quorate_library(replica
           bft/guard.cc
           bft/lender.cc
           bft/motions.cc
-  DEPENDS quorate_core quorate_crypto quorate_storage fmt::fmt)
+  DEPENDS quorate_core quorate_crypto quorate_proof quorate_storage fmt::fmt)
 quorate_test(replica
   SOURCES sessions_test.cc snapshot_sender_test.cc snapshot_receiver_test.cc state_test.cc pending_test.cc replica_commands_test.cc replica_reads_test.cc
           replica_changes_test.cc replica_snapshots_test.cc replica_driving_test.cc replica_digests_test.cc replica_steps_test.cc succession_test.cc succession_races_test.cc

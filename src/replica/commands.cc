@@ -5,6 +5,8 @@
 #include <map>
 #include <utility>
 
+#include "proof/log.h"
+
 namespace quorate::replica {
 
 namespace rl = replicated_log;
@@ -128,7 +130,7 @@ void Commands::pump_successions(Env& env) {
   for (Command& command : std::exchange(successions_, {})) {
     if (common_.leads()) {
       if (propose_batch(env, {{command}, common_.config.self})) refuse(std::span(&command, 1), true);
-      common_.may_end_at = common_.lineage.last_entry();
+      if (!proof::is_motion(command.body.view())) common_.may_end_at = common_.lineage.last_entry();
     } else if (command.id.origin == common_.config.self) {
       common_.send(common_.leader, Forward{{std::move(command)}, true});
     } else {
@@ -241,6 +243,7 @@ void Commands::send_anew() {
 
 void Commands::executed(std::vector<State::Executed> commands) {
   for (auto& command : commands) {
+    common_.leaf = command.leaf;
     if (auto done = pending_.settle(command.number)) (*done)(std::move(command.result));
   }
 }

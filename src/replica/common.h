@@ -27,6 +27,7 @@ struct Common {
          std::unique_ptr<models::Model> model)
       : config(std::move(settings)), host(its_host), state(home, std::move(live), std::move(model)) {
     state.keep_recent(config.recent_bytes);
+    state.tell_outcomes_by(config.verifiable.outcome);
     committed = state.applied().index;
     membership = state.applied().membership;
   }
@@ -68,7 +69,8 @@ struct Common {
   bool ticking = false;
   bool wary = false;  // no single member is believed (bft/guard.h)
   std::uint64_t last_id = 0;
-  Index may_end_at;  // the end of the log when this leader last proposed a Succession
+  std::uint64_t leaf = 0;  // of the command whose `done` is being called (State::Executed)
+  Index may_end_at;        // the end of the log when this leader last proposed a Succession
 
   // As its protocol told last.
   NodeId leader;

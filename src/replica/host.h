@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <memory>
 #include <string>
 #include <vector>
@@ -12,6 +13,10 @@
 #include "core/keyring.h"
 #include "core/replicated_log.h"
 #include "replica/generation.h"
+
+namespace quorate::crypto {
+class Key;
+}
 
 namespace quorate::replica {
 
@@ -45,6 +50,11 @@ class Host {
   virtual void key_agreed(NodeId /*member*/, const std::string& /*key*/) {}
   // So many bytes are about to be copied or applied at a stretch.
   virtual void handling(std::size_t /*bytes*/) {}
+  // Whether the release of each member has this one of Replica::abilities(); else in words who lacks it.
+  [[nodiscard]] virtual std::expected<void, std::string> all_able(const std::string& /*ability*/) const {
+    return {};
+  }
+  virtual void inform(const std::string& /*what*/) {}  // as warn(), of what is no trouble
 };
 
 // What Byzantine protocols need. The host must also prove the sender of each frame.
@@ -52,6 +62,19 @@ struct Signing {
   std::shared_ptr<const Keyring> keys;
   Bytes domain;                  // names cluster and keyspace: signatures are good nowhere else
   std::vector<NodeId> sponsors;  // of a node that joins: the members that it knows before it has a state
+};
+
+// A member's part in the verifiable log (certifier.h). Once that has begun, it goes on whatever `wanted`
+// says.
+struct Verifiable {
+  bool wanted = false;
+  std::string name;                        // in the log's origin
+  std::uint64_t keep = 4'000'000;          // entries; 0: all. The largest of all members counts
+  std::string secret;                      // random bytes, for the salts of a log that begins
+  std::shared_ptr<const crypto::Key> key;  // without one, this member signs nothing
+  // What a leaf says of a command's result, in at most 255 bytes. All members, in all releases, must say the
+  // same. Null: nothing.
+  std::string (*outcome)(const Bytes& result) = nullptr;
 };
 
 struct Config {
@@ -84,6 +107,7 @@ struct Config {
   // (held_changes.cc); they are given so long.
   bool strict_reconfiguration = true;
   Duration answer_timeout = 1s;
+  Verifiable verifiable = {};
 };
 
 }  // namespace quorate::replica

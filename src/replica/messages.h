@@ -150,9 +150,18 @@ struct Offer {
   friend bool operator==(const Offer&, const Offer&) = default;
 };
 
+// Of the verifiable log. The answer comes once the member's own tree has that size.
+struct AskSignature {
+  std::uint64_t size = 0;
+};
+struct SignatureTold {
+  std::uint64_t size = 0;
+  std::string signature;  // of the checkpoint
+};
+
 using Frame = std::variant<ProtocolFrame, Forward, ForwardRefused, ForwardReconfigure, ForwardTransfer,
                            ForwardAnswer, SnapshotChunk, SnapshotAck, DigestAsk, DigestTold, GenerationBegun,
-                           AskRest, Rest, Standing, AskOffer, Offer>;
+                           AskRest, Rest, Standing, AskOffer, Offer, AskSignature, SignatureTold>;
 
 BOOST_DESCRIBE_STRUCT(ProtocolFrame, (), (message, generation))
 BOOST_DESCRIBE_STRUCT(Forward, (), (commands, succession))
@@ -172,5 +181,7 @@ BOOST_DESCRIBE_STRUCT(Rest, (), (generation, entries, last))
 BOOST_DESCRIBE_STRUCT(Standing, (), (runs, reached, byzantine))
 BOOST_DESCRIBE_STRUCT(AskOffer, (), (attempt, least, current, send))
 BOOST_DESCRIBE_STRUCT(Offer, (), (attempt, index, fingerprint, bytes))
+BOOST_DESCRIBE_STRUCT(AskSignature, (), (size))
+BOOST_DESCRIBE_STRUCT(SignatureTold, (), (size, signature))
 
 }  // namespace quorate::replica

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <string>
 
 #include "core/bytes.h"
 #include "core/ids.h"
@@ -29,5 +30,11 @@ using Outcome = std::expected<T, Failure>;
 using Done = std::move_only_function<void(Outcome<Bytes>)>;                 // a command's result
 using GenerationDone = std::move_only_function<void(Outcome<Generation>)>;  // the one that runs now
 using ReadDone = std::move_only_function<void(Outcome<Index>)>;  // the applied index at which to read
+
+// Of the verifiable log: a checkpoint with a quorum's signatures, or a receipt. Else why there is none.
+using Attested = std::expected<std::string, std::string>;
+using CertifyDone = std::move_only_function<void(Attested checkpoint)>;
+// `result` is Failure::invalid where the command was not proposed, for the reason that `receipt` gives.
+using ProveDone = std::move_only_function<void(Outcome<Bytes> result, Attested receipt)>;
 
 }  // namespace quorate::replica

@@ -6,6 +6,7 @@
 #include "core/alternatives.h"
 #include "core/excuse.h"
 #include "replica/bft/contexts.h"
+#include "replica/certifier.h"
 
 namespace quorate::replica {
 
@@ -50,7 +51,8 @@ Replica::Replica(Config config, Host& host, std::unique_ptr<rl::Protocol> protoc
       snapshots_(common_, runner_),
       catching_up_(common_, snapshots_),
       digests_(common_),
-      guard_(common_, runner_, flushes_, commands_, snapshots_) {}
+      guard_(common_, runner_, flushes_, commands_, snapshots_),
+      certifier_(std::make_unique<Certifier>(common_, commands_)) {}
 
 Replica::Replica(Config config, Host& host, Recovered recovered, storage::EngineHome& home,
                  std::unique_ptr<storage::Engine> live, std::unique_ptr<models::Model> model)
@@ -87,6 +89,8 @@ std::string Replica::no_such_protocol() const {
 
 void Replica::start(Env& env) {
   if (runner_.protocol() == nullptr) return common_.halt(fault_);
+  if (const auto& flaw = common_.state.log().flaw(); !flaw.empty())
+    return common_.halt(flaw + ". Remove this member and add it again, or restore a backup");
   guard_.begin(env);
   if (auto entries = common_.lineage.take_unapplied(); !entries.empty()) {
     common_.state.assume(common_.lineage.first_members());  // as the first protocol would have told
@@ -123,6 +127,8 @@ void Replica::receive(Env& env, NodeId from, const Bytes& bytes) {
                           [&](DigestTold& told) { digests_.on_frame(from, std::move(told)); },
                           [&](const GenerationBegun& told) { catching_up_.on_frame(env, from, told); },
                           [&](const AskRest& told) { catching_up_.on_frame(env, from, told); },
+                          [&](const AskSignature& told) { certifier_->on_frame(from, told); },
+                          [&](SignatureTold& told) { certifier_->on_frame(from, std::move(told)); },
                           [&](Rest& told) {
                             if (auto rest = catching_up_.on_frame(env, from, std::move(told)))
                               on(env, std::move(*rest));
@@ -155,7 +161,7 @@ void Replica::timer(Env& env, TimerId id) {
     const Descriptor* runs = common_.lineage.find(common_.lineage.now().protocol);
     return runs != nullptr && runs->can.excuses ? runner_.step(env, TimerFired{id}) : void();
   }
-  if (guard_.timer(env, id)) return;
+  if (guard_.timer(env, id) || certifier_->timer(id)) return;
   if (const auto own = common_.lineage.inward(id)) runner_.step(env, TimerFired{*own});
 }
 
@@ -175,6 +181,7 @@ void Replica::pump(Env& env) {
   guard_.pump(env);
   snapshots_.pump(env);
   changes_.pump(env);
+  certifier_->pump(env);
   commands_.pump(env);
   reads_.pump(env);
 }
@@ -357,6 +364,12 @@ void Replica::propose(Env& env, Bytes command, Done done, std::uint64_t stream) 
   commands_.propose(env, std::move(command), std::move(done), stream);
 }
 
+void Replica::certify(Env& env, CertifyDone done) { certifier_->certify(env, std::move(done)); }
+
+void Replica::prove(Env& env, Bytes command, ProveDone done) {
+  certifier_->prove(env, std::move(command), std::move(done));
+}
+
 void Replica::read(Env& env, rl::ReadMode mode, ReadDone done) { reads_.read(env, mode, std::move(done)); }
 
 void Replica::read_from(Env& env, Index index, ReadDone done) {
@@ -394,6 +407,18 @@ Replica::Status Replica::status() const {
           .generation = common_.lineage.now()};
 }
 
+std::vector<std::string> Replica::abilities() {
+  auto all = model().abilities();
+  all.emplace_back(proof::ability);
+  return all;
+}
+
+std::vector<std::string> Replica::relies_on() {
+  auto all = model().relies_on();
+  if (common_.state.log().begun()) all.emplace_back(proof::ability);
+  return all;
+}
+
 std::optional<std::string> Replica::check_invariants() const {
   if (applied() > common_.committed) return "applied an entry that is not committed";
   if (flushes_.upto() > applied()) return "flushed more than is applied";
@@ -407,6 +432,7 @@ void Replica::close() {
   common_.halted = true;
   until_settled_.clear();
   commands_.close();
+  certifier_->close();
   reads_.close();
   changes_.close();
   guard_.motions().close();

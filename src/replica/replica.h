@@ -38,6 +38,8 @@
 
 namespace quorate::replica {
 
+class Certifier;
+
 class Replica : private Runner::Listener {
  public:
   // `home` must have been brought to the recovered log's point by recover_state().
@@ -105,6 +107,9 @@ class Replica : private Runner::Listener {
   // another change came first, or the members are being changed. That each member has the protocol is for the
   // caller to know.
   void change_protocol(Env& env, const std::string& protocol, GenerationDone done);
+  // Of the verifiable log: a checkpoint of all that is applied here; and propose() with a receipt.
+  void certify(Env& env, CertifyDone done);
+  void prove(Env& env, Bytes command, ProveDone done);
 
   // Proposes what was queued since the last call as one batch. The driver calls it once per drain of its
   // input queues: that is the batching.
@@ -166,6 +171,10 @@ class Replica : private Runner::Listener {
   // Calls when that is so: at once, or from within a later call; not at all once closed.
   void when_settled(std::move_only_function<void()> call);
   [[nodiscard]] models::Model& model() { return common_.state.model(); }
+  // The model's (models/model.h), and the replica's own.
+  [[nodiscard]] std::vector<std::string> abilities();
+  [[nodiscard]] std::vector<std::string> relies_on();
+  [[nodiscard]] const Certifier& certifier() const { return *certifier_; }
   [[nodiscard]] storage::Engine& engine() { return common_.state.engine(); }
   [[nodiscard]] replicated_log::Protocol& protocol() { return *runner_.protocol(); }
   [[nodiscard]] std::optional<std::string> check_invariants() const;
@@ -209,6 +218,7 @@ class Replica : private Runner::Listener {
   Digests digests_;
   Guard guard_;
   Backlog backlog_;
+  std::unique_ptr<Certifier> certifier_;
 
   std::string fault_;                         // why it can not begin
   bool apply_due_ = false;                    // not all that is committed is applied: a timer runs

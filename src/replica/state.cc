@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "core/codec.h"
+#include "proof/log.h"
 #include "replica/bft/contexts.h"
 #include "replica/stored_sessions.h"
 #include "storage/transaction.h"
@@ -37,7 +38,7 @@ bool is_signed(const Entry& entry) { return entry.kind == signed_entry || entry.
 
 State::State(storage::EngineHome& home, std::unique_ptr<storage::Engine> live,
              std::unique_ptr<models::Model> model)
-    : home_(&home), live_(std::move(live)), model_(std::move(model)) {
+    : home_(&home), live_(std::move(live)), model_(std::move(model)), log_(std::make_shared<proof::Log>()) {
   load();
 }
 
@@ -92,6 +93,7 @@ void State::load() {
   successor_ = {};
   recent_.clear();
   recent_bytes_ = 0;
+  log_->open(*live_, applied_.index);
   model_->open(*live_);
 }
 
@@ -198,8 +200,9 @@ void State::settle() {
   applied_.index = reached_.index;
   applied_.epoch = reached_.epoch;
   if (std::exchange(members_changed_, false)) applied_.membership = reached_.membership;
+  log_->settle(applied_.index, *txn_);
   applied_.rows = 1 + sessions_.by_node.size() + (departed_.nodes.empty() ? 0 : 1) +
-                  (generation_.number == 0 ? 0 : 1) + (council_saved_ ? 1 : 0);
+                  (generation_.number == 0 ? 0 : 1) + (council_saved_ ? 1 : 0) + log_->rows();
   write_applied(*txn_, applied_);
   model_->committed(applied_.index);
 }
@@ -251,8 +254,11 @@ bool State::apply_commands(models::Pace& pace, NodeId self, std::uint64_t incarn
     const bool ends = !batch.successor.none() && next + 1 == batch.commands.size();
     auto result = ends ? succeed(command, batch.successor) : execute(command, pace);
     if (!result) return false;
+    const std::uint64_t leaf = log_->tree().size();
+    if (log_->begun() && !ends)
+      log_->append(command.body.view(), outcome_ != nullptr ? outcome_(*result) : std::string(), *txn_);
     if (command.id.origin == self && command.id.incarnation == incarnation) {
-      executed.push_back({command.id.number, std::move(*result)});
+      executed.push_back({command.id.number, std::move(*result), leaf});
     }
   }
   return true;
@@ -301,6 +307,12 @@ bool State::may_succeed(const std::vector<Member>& members) const {
 
 // Not while a change of members is half done: not every protocol can begin with two sets of voters.
 Bytes State::succeed(const Command& command, NodeId successor) {
+  if (proof::is_motion(command.body.view())) {  // these travel as Successions do, and end nothing
+    proof::Log::Mover mover{command.id.origin, waiting_.front().index};
+    if (is_signed(waiting_.front())) mover.among_liars = reached_.membership.voters();
+    log_->move(command.body, mover, *txn_);
+    return {};
+  }
   const auto asked = codec::decode<Succession>(command.body);
   if (asked && reached_.membership.members.empty()) apply_membership(asked->known);
   bool counts = asked && asked->ends == generation_.number && !asked->to.empty() &&

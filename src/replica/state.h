@@ -28,6 +28,10 @@
 #include "storage/engine.h"
 #include "storage/transaction.h"
 
+namespace quorate::proof {
+class Log;
+}
+
 namespace quorate::replica {
 
 struct AppliedPoint {
@@ -49,6 +53,7 @@ class State {
   struct Executed {  // a command of this node's own incarnation, and what the model said
     std::uint64_t number = 0;
     Bytes result;
+    std::uint64_t leaf = 0;  // in the verifiable log, if that has begun
   };
 
   State(storage::EngineHome& home, std::unique_ptr<storage::Engine> live,
@@ -86,6 +91,9 @@ class State {
   [[nodiscard]] bool take_checkpoint() { return std::exchange(at_checkpoint_, false); }
   // Whether a Succession may name these members: voters, sorted, and none that was removed.
   [[nodiscard]] bool may_succeed(const std::vector<Member>& members) const;
+
+  [[nodiscard]] const proof::Log& log() const { return *log_; }  // the verifiable one
+  void tell_outcomes_by(std::string (*outcome)(const Bytes& result)) { outcome_ = outcome; }
 
   // The staged state replaces the live one.
   [[nodiscard]] std::expected<void, std::string> restore();
@@ -161,6 +169,8 @@ class State {
   std::size_t most_recent_bytes_ = 0;
   Index sample_at_;
   std::optional<std::pair<Index, Bytes>> sample_;
+  std::shared_ptr<proof::Log> log_;
+  std::string (*outcome_)(const Bytes& result) = nullptr;
 };
 
 // In the table that is the replica's own.

@@ -30,6 +30,8 @@ bool Guard::admits(NodeId from, const Frame& frame) const {
   if (std::holds_alternative<Standing>(frame) || std::holds_alternative<AskOffer>(frame) ||
       std::holds_alternative<AskRest>(frame) || std::holds_alternative<SnapshotAck>(frame))
     return true;
+  if (std::holds_alternative<AskSignature>(frame) || std::holds_alternative<SignatureTold>(frame))
+    return common_.counts(from);
   const auto* chunk = std::get_if<SnapshotChunk>(&frame);
   if (common_.wary) return (chunk != nullptr || std::holds_alternative<Offer>(frame)) && common_.counts(from);
   return std::holds_alternative<GenerationBegun>(frame) || std::holds_alternative<Rest>(frame) ||
