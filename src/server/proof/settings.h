@@ -1,0 +1,16 @@
+#pragma once
+
+#include <expected>
+#include <string>
+
+#include "replica/host.h"
+#include "server/config/config.h"
+
+namespace quorate::server {
+
+// This node's part in the keyspace's verifiable log. It has one without `verifiable` too, since another
+// member may begin the log.
+[[nodiscard]] std::expected<replica::Verifiable, std::string> verifiable_settings(const Config& node,
+                                                                                  const Keyspace& keyspace);
+
+}  // namespace quorate::server
