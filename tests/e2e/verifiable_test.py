@@ -78,6 +78,8 @@ def it_is_turned_on_later_and_goes_on_under_other_members_and_protocols() -> Non
         keys, state = two.save('keys', 'keys'), one.folder / 'state'
         early = three.receipt('early', 'v')
         assert Gateway(two.client).get('refused') is None
+        for release in ('0.1', '0.2'):
+            assert 'verifiable log' in three.ask('downgrade', 'validate', release, fails=True)
 
         def audit(*members: Node) -> None:
             endpoints = ','.join(node.client for node in members)

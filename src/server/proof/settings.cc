@@ -1,6 +1,7 @@
 #include "server/proof/settings.h"
 
 #include "crypto/key.h"
+#include "replica/certifier.h"
 #include "runtime/keys.h"
 #include "server/proof/outcomes.h"
 
@@ -16,6 +17,14 @@ std::expected<replica::Verifiable, std::string> verifiable_settings(const Config
                              .secret = crypto::random_seed(),
                              .key = std::make_shared<const crypto::Key>(*std::move(key)),
                              .outcome = outcomes_of(keyspace.model)};
+}
+
+std::string verifiable_log_in_use(runtime::Node& node) {
+  for (const auto* each : node.keyspaces()) {
+    if (node.keyspace(each->name())->replica().certifier().log().begun())
+      return "a verifiable log in keyspace '" + each->name() + "'";
+  }
+  return {};
 }
 
 }  // namespace quorate::server

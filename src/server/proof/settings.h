@@ -4,6 +4,7 @@
 #include <string>
 
 #include "replica/host.h"
+#include "runtime/node.h"
 #include "server/config/config.h"
 
 namespace quorate::server {
@@ -12,5 +13,8 @@ namespace quorate::server {
 // member may begin the log.
 [[nodiscard]] std::expected<replica::Verifiable, std::string> verifiable_settings(const Config& node,
                                                                                   const Keyspace& keyspace);
+
+// In words, for who refuses a downgrade; empty where no keyspace of the node has one.
+[[nodiscard]] std::string verifiable_log_in_use(runtime::Node& node);
 
 }  // namespace quorate::server
