@@ -175,6 +175,24 @@ TEST(VerifiableLog, OutlivesAllItsFirstMembers) {
   }
 }
 
+// Such a receipt would turn false for a verifier who learns of the new set.
+TEST(VerifiableLog, OldSignersSignNothingBeyondTheirEnd) {
+  Judged run("raft", 3);
+  run.pass(1s);
+  run.cluster.passes = [](NodeId, NodeId, Bytes& bytes) {
+    const auto frame = codec::decode<replica::Frame>(bytes).value();
+    const auto* forward = std::get_if<replica::Forward>(&frame);
+    return forward == nullptr || !forward->succession;  // only the leader's motions are heard
+  };
+  run.cluster.add();
+  run.set_members(0, {1, 2, 3, 4});
+  run.pass(1s);
+  EXPECT_EQ(run.receipt_at(0), "the signers are changing");
+  run.cluster.passes = nullptr;
+  run.pass(1s);
+  EXPECT_EQ(run.receipt_at(0), "3 of 4");
+}
+
 TEST(VerifiableLog, SignsNothingWithoutAQuorum) {
   Judged run("raft", 3);
   run.pass(1s);
