@@ -1,4 +1,5 @@
-# The library for other projects: quorate::quorate and quorate::simulator, from this tree or by find_package(quorate).
+# The library for other projects: quorate::quorate, quorate::simulator and quorate::client, from this tree or by
+# find_package(quorate).
 # Programs include <quorate/node.h>. The lower layers keep their folders: #include "runtime/node.h".
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
@@ -12,6 +13,10 @@ set_target_properties(quorate_interface PROPERTIES EXPORT_NAME quorate)
 add_library(quorate::quorate ALIAS quorate_interface)
 set_target_properties(quorate_simulator PROPERTIES EXPORT_NAME simulator)
 add_library(quorate::simulator ALIAS quorate_simulator)
+add_library(quorate_signing_client INTERFACE)
+target_link_libraries(quorate_signing_client INTERFACE quorate_proxy)
+set_target_properties(quorate_signing_client PROPERTIES EXPORT_NAME client)
+add_library(quorate::client ALIAS quorate_signing_client)
 
 target_include_directories(quorate_options INTERFACE $<INSTALL_INTERFACE:${QUORATE_INSTALL_INCLUDE}>
                                                      $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
@@ -21,23 +26,52 @@ if(NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()
 
-# These three, and every library of this project that they link.
-set(pending quorate_interface quorate_simulator quorate_standalone)
-set(installed "")
-while(pending)
-  list(POP_FRONT pending target)
-  if(target MATCHES "^quorate_" AND NOT target IN_LIST installed)
-    list(APPEND installed ${target})
-    get_property(linked TARGET ${target} PROPERTY INTERFACE_LINK_LIBRARIES)
-    list(APPEND pending ${linked})
-  endif()
-endwhile()
 add_custom_target(library)  # builds what the component `library` installs
-add_dependencies(library ${installed})
 
-install(TARGETS ${installed}
-        EXPORT quorateTargets ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library)
-install(EXPORT quorateTargets NAMESPACE quorate:: DESTINATION ${QUORATE_INSTALL_PACKAGE} COMPONENT library)
+# Exports the targets, and every library of this project that they link and that is not exported yet.
+set(installed "")
+function(quorate_export name)
+  set(pending ${ARGN})
+  while(pending)
+    list(POP_FRONT pending target)
+    if(target MATCHES "^(quorate_|boost_json$)" AND NOT target IN_LIST installed)
+      list(APPEND installed ${target})
+      add_dependencies(library ${target})
+      install(TARGETS ${target} EXPORT ${name} ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library)
+      get_property(linked TARGET ${target} PROPERTY INTERFACE_LINK_LIBRARIES)
+      list(APPEND pending ${linked})
+    endif()
+  endwhile()
+  install(EXPORT ${name} NAMESPACE quorate:: DESTINATION ${QUORATE_INSTALL_PACKAGE} COMPONENT library)
+  set(installed ${installed} PARENT_SCOPE)
+endfunction()
+quorate_export(quorateTargets quorate_interface quorate_simulator quorate_standalone)
+
+# The client is a component apart, since it needs protobuf and nghttp2, and the node does not.
+set_target_properties(boost_json PROPERTIES OUTPUT_NAME quorate_boost_json)  # Boost's own package has that name
+foreach(property INTERFACE_INCLUDE_DIRECTORIES INTERFACE_SYSTEM_INCLUDE_DIRECTORIES)
+  set_property(TARGET quorate_etcd_proto PROPERTY ${property} $<BUILD_INTERFACE:${CMAKE_BINARY_DIR}/generated>)
+endforeach()
+quorate_export(quorateClientTargets quorate_signing_client)
+
+# Its headers, and those that they include.
+set(pending proxy/client/client.h proxy/client/contest.h proxy/client/snapshot.h proxy/client/watch.h)
+set(headers "")
+while(pending)
+  list(POP_FRONT pending header)
+  if(header IN_LIST headers OR header MATCHES "\\.pb\\.h$")
+    continue()
+  endif()
+  list(APPEND headers ${header})
+  cmake_path(GET header PARENT_PATH folder)
+  install(FILES src/${header} DESTINATION ${QUORATE_INSTALL_INCLUDE}/${folder} COMPONENT library)
+  file(STRINGS src/${header} included REGEX "^#include \"")
+  list(TRANSFORM included REPLACE "^#include \"([^\"]+)\".*" "\\1")
+  list(APPEND pending ${included})
+endwhile()
+install(DIRECTORY ${CMAKE_BINARY_DIR}/generated/api/proto DESTINATION ${QUORATE_INSTALL_INCLUDE}/api COMPONENT library
+        FILES_MATCHING PATTERN "*.pb.h")
+
 foreach(folder core quorum storage tls models crypto proof agreement commit gossip chain replog registry replica node net runtime)
   install(DIRECTORY src/${folder} DESTINATION ${QUORATE_INSTALL_INCLUDE} COMPONENT library
           FILES_MATCHING PATTERN "*.h" PATTERN "test_*.h" EXCLUDE PATTERN "explored*.h" EXCLUDE
