@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "models/log_time.h"
+
 namespace quorate::replica {
 
 void Guard::begin(const Env& env) {
@@ -89,11 +91,16 @@ void Guard::read_clock(const Env& env) {
   const Config& config = common_.config;
   common_.host.set_timer(clock_timer, env.now + config.periodic_interval);
   if (reading_) return;
+  // A round costs each member several syncs. While nothing is due, it lasts as long as a round can count.
+  const Duration elapsed = env.now - round_began_;
+  if (elapsed + config.periodic_interval <= common_.state.model().may_rest() &&
+      elapsed + config.periodic_interval / 2 < models::longest_tick)
+    return;
   auto command =
       common_.state.model().periodic({config.self, config.incarnation, env.now.time_since_epoch()});
   if (!command) return;
   reading_ = true;
-  commands_.report().reading = Reading{round_, env.now - round_began_};
+  commands_.report().reading = Reading{round_, elapsed};
   commands_.propose(env, std::move(*command), [this](const Outcome<Bytes>&) { reading_ = false; }, 0);
 }
 

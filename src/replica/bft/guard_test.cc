@@ -53,8 +53,10 @@ class Diary final : public models::Model {
     (void)engine_->get(storage::Table(1), "text", text);
     return Bytes::adopt(std::move(text));
   }
+  [[nodiscard]] Duration may_rest() const override { return due - time; }
 
   Duration time{};
+  Duration due{};
 
  private:
   storage::Engine* engine_ = nullptr;
@@ -145,6 +147,25 @@ struct Keyspace : Replicas {
 struct AmongLiars : ::testing::TestWithParam<std::string> {};
 INSTANTIATE_TEST_SUITE_P(Both, AmongLiars, ::testing::Values("pbft", "hotstuff"),
                          [](const auto& each) { return each.param; });
+
+TEST_P(AmongLiars, TheClockRestsUntilSomethingIsDue) {
+  Keyspace cluster(GetParam());
+  const auto diary = [&](std::size_t i) -> Diary& { return static_cast<Diary&>(cluster.at(i).model()); };
+  const auto entries_in = [&](Duration duration) {
+    const Index before = cluster.at(0).applied();
+    cluster.pass(duration, false);
+    return cluster.at(0).applied() - before;
+  };
+  const auto usual = entries_in(5s);
+  const Duration before = diary(0).time;
+  const Duration due = before + 5600ms;
+  for (std::size_t i = 0; i < cluster.size(); ++i) diary(i).due = due;
+  EXPECT_LT(3 * entries_in(5s), usual);
+  EXPECT_GT(diary(0).time - before, 3900ms);
+  cluster.pass(1200ms, false);
+  EXPECT_GE(diary(0).time, due);
+  EXPECT_LT(diary(0).time, due + 600ms);
+}
 
 TEST_P(AmongLiars, NothingIsLostWhenAllCrash) {
   Keyspace cluster(GetParam());
