@@ -31,7 +31,8 @@ struct Appended {
 using Change = std::variant<PutRecord, Appended, TruncateFrom, SnapshotTaken>;
 
 bool holds_record(const std::pair<KeyspaceId, Change>& change) {
-  return std::holds_alternative<PutRecord>(change.second);
+  return std::holds_alternative<PutRecord>(change.second) ||
+         ends_group(std::get_if<SnapshotTaken>(&change.second));
 }
 
 Appended summary(const AppendEntries& write) {
@@ -166,6 +167,8 @@ class Log final : public Wal {
         }
       } else if (const auto* cut = std::get_if<TruncateFrom>(&change)) {
         state.truncate(cut->index);
+      } else if (ends_group(std::get_if<SnapshotTaken>(&change))) {
+        states_.erase(keyspace);
       } else {
         state.take_snapshot(std::get<SnapshotTaken>(change).meta);
       }

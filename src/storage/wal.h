@@ -24,6 +24,12 @@ struct WalConfig {
   NodeId node;
 };
 
+// The last write of a group. The log forgets the group, with its records, and its id may not be used again.
+[[nodiscard]] inline SnapshotTaken end_of_group() { return {{Index(UINT64_MAX), {}, {}, {}}}; }
+[[nodiscard]] inline bool ends_group(const SnapshotTaken* write) {  // null: a write of another kind
+  return write != nullptr && write->meta.index == Index(UINT64_MAX);
+}
+
 struct WalError {
   enum class Kind : std::uint8_t {
     io,

@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "storage/wal.h"
+
 namespace quorate::storage::wal {
 namespace {
 
@@ -63,6 +65,9 @@ bool Replay::apply(KeyspaceId keyspace, Write write, std::uint64_t segment) {
     if (cut->index <= state.snapshot_index()) log.clear();  // what is left would not reach the snapshot
     state.truncate(cut->index);
     trim(log, state);
+  } else if (ends_group(std::get_if<SnapshotTaken>(&write))) {
+    states_.erase(keyspace);
+    logs_.erase(keyspace);
   } else {
     state.take_snapshot(std::get<SnapshotTaken>(write).meta);
     trim(log, state);

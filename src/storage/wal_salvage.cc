@@ -72,6 +72,10 @@ class Salvaging {
   Result<bool> take(const Batch& batch) {
     const bool ok = batch.header.kind == BatchKind::writes &&
                     decode_groups(batch.body, [this](KeyspaceId keyspace, const Write& write) {
+                      if (ends_group(std::get_if<SnapshotTaken>(&write))) {
+                        found_.records.erase(keyspace);
+                        return true;
+                      }
                       auto& records = found_.records[keyspace];
                       const auto* put = std::get_if<PutRecord>(&write);
                       if (put == nullptr) return true;

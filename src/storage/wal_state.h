@@ -6,6 +6,7 @@
 //   AppendEntries  must begin behind `last`
 //   TruncateFrom   last = max(index - 1, snapshot index) where index <= last, else nothing
 //   SnapshotTaken  ignored where older than the present one; last = max(last, index)
+//   end_of_group() the keyspace has no state any more
 #pragma once
 
 #include <cstdint>

@@ -238,6 +238,25 @@ TEST(Wal, AQuietKeyspacesEntriesKeepTheirSegmentAndStatsSayWhose) {
   EXPECT_LT(wal->stats().live_bytes, 100'000U);
 }
 
+TEST(Wal, AGroupThatHasEndedIsForgottenAndKeepsNoSegment) {
+  MemoryDisk disk;
+  auto wal = must_open(disk).wal;
+  append(*wal, two, {PutRecord{"vote", Bytes::copy("x")}, AppendEntries{{entry(1, "a")}}});
+  for (std::uint64_t index = 1; index <= 200; ++index) {
+    append(*wal, one, {AppendEntries{{entry(index, text(1000))}}, SnapshotTaken{snapshot_meta(index)}});
+    if (index == 100) append(*wal, two, {end_of_group()});
+    ASSERT_TRUE(wal->sync());
+    if (index % 10 != 0 && index != 99) continue;
+    EXPECT_EQ(must_open(*disk.clone()).keyspaces.contains(two), index < 100) << index;
+    EXPECT_EQ(Wal::salvage(*disk.clone(), small_config()).value().records.contains(two), index < 100)
+        << index;
+    if (index == 99) {
+      EXPECT_EQ(wal->stats().oldest_keyspace, two);
+    }
+  }
+  EXPECT_LE(wal->stats().segments, 5U);
+}
+
 TEST(Wal, ABatchLargerThanASegmentIsWrittenWhole) {
   MemoryDisk disk;
   auto wal = must_open(disk).wal;
