@@ -63,6 +63,7 @@ struct Settings {
   std::vector<NodeId> members;                      // known at first, sorted
   Duration round_trip = 10ms;                       // expected between members; intervals derive from it
   std::map<std::string, std::string> options = {};  // the protocol's own, by name
+  std::function<bool(NodeId)> admits = {};          // if given, nothing is kept or told of any other node
 };
 
 using Protocol = Driver<Request, Event>;

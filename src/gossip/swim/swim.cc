@@ -80,7 +80,7 @@ Update Swim::about(NodeId node, const Peer& peer) const {
 // Alive counts with a greater incarnation only, a suspicion or a death also with the same.
 void Swim::apply(Env& env, const Update& update, Out& out) {
   if (update.node == settings_.self) return refute(update);
-  if (update.node.none()) return;
+  if (update.node.none() || (settings_.admits && !settings_.admits(update.node))) return;
   const auto [at, unknown] = peers_.try_emplace(update.node);
   Peer& peer = at->second;
   if (unknown)
@@ -188,7 +188,13 @@ void Swim::next_period(Env& env, Out& out) {
   probe_ = Probe{.node = target, .number = ++number_};
   out.send(target, Ping{number_, updates(target)});
   out.set_timer(answer_timer, env.now + scaled(settings_.round_trip * 2));
-  if (periods_ % options_.full_exchange == 0) out.send(target, Everything{true, everything()});
+  const std::uint64_t stretch = options_.even_traffic ? 1 + peers_.size() / 4 : 1;
+  if (periods_ % (options_.full_exchange * stretch) == 0) out.send(target, Everything{true, everything()});
+}
+
+void Swim::forget_strangers() {
+  if (settings_.admits)
+    std::erase_if(peers_, [this](const auto& each) { return !settings_.admits(each.first); });
 }
 
 void Swim::end_probe(Env& env, Out& out) {
@@ -251,6 +257,7 @@ NodeId Swim::next_target(Env& env) {
   for (std::size_t tries = 0; tries <= order_.size(); ++tries) {
     if (next_ >= order_.size()) {
       order_.clear();
+      forget_strangers();
       for (const auto& [node, peer] : peers_) order_.push_back(node);
       for (std::size_t i = 0; i + 1 < order_.size(); ++i)
         std::swap(order_[i], order_[env.rng.between(i, order_.size() - 1)]);
@@ -318,6 +325,7 @@ std::unique_ptr<dissemination::Protocol> make_swim(const dissemination::Settings
   options.local_health = flag("local_health", flag("lifeguard", true));
   options.confirmations = flag("confirmations", flag("lifeguard", true));
   options.buddy = flag("buddy", true);
+  options.even_traffic = flag("even_traffic", false);
   read("helpers", options.helpers);
   read("suspicion", options.suspicion);
   read("longest", options.longest);

@@ -75,6 +75,7 @@ struct Options {
   bool confirmations = true;  // a suspicion begins long, and shrinks as others confirm it
   bool buddy = true;          // a suspect is told so at once
   std::uint64_t longest = 6;  // an unconfirmed suspicion lasts so many times the shortest
+  bool even_traffic = false;  // full exchanges get rarer as they get larger
 };
 
 class Swim {
@@ -128,6 +129,7 @@ class Swim {
   [[nodiscard]] Update myself() const;
 
   void next_period(Env& env, Out& out);
+  void forget_strangers();
   void end_probe(Env& env, Out& out);
   void ask_helpers(Env& env, Out& out);
   void bury(Env& env, Out& out);
