@@ -88,7 +88,13 @@ std::optional<proof::Motion> Enrolment::endorsement(const Env& env) {
   const Config& config = common_.config;
   const crypto::Key& key = *config.verifiable.key;
   const auto listed = roll.signers->keys.find(config.self.value);
-  if (listed != roll.signers->keys.end() && listed->second == key.public_bytes() &&
+  // Whoever nominates names the voters, and may have named others.
+  const auto voters = members_.voters();
+  const bool of_voters = roll.nominated->voters == voters.size() &&
+                         std::ranges::all_of(roll.nominated->keys, [&](const auto& each) {
+                           return std::ranges::count(voters, NodeId(each.first)) != 0;
+                         });
+  if (of_voters && listed != roll.signers->keys.end() && listed->second == key.public_bytes() &&
       !roll.endorsements.contains(config.self.value))
     return proof::Endorse{roll.nominations, key.sign(to_text(*roll.nominated))};
   if (!log.beyond_endorsing()) return std::nullopt;

@@ -415,7 +415,7 @@ std::vector<std::string> Replica::abilities() {
 
 std::vector<std::string> Replica::relies_on() {
   auto all = model().relies_on();
-  if (common_.state.log().begun()) all.emplace_back(proof::ability);
+  if (common_.state.log().rows() != 0) all.emplace_back(proof::ability);
   return all;
 }
 

@@ -96,7 +96,9 @@ def it_is_turned_on_later_and_goes_on_under_other_members_and_protocols() -> Non
         wait_for('pbft', lambda: 'under pbft' in two.ask('keyspace', 'set', 'default', '--protocol', 'pbft'))
         assert 'signed by 3 of the 3 voters' in quorate('verify', new.receipt('late', 'v'), '--keys', keys)
         audit(two, three, new)
-        assert 'key: "early"' in quorate('verify', early, '--keys', new.save('keys', 'later'))
+        later = new.save('keys', 'later')
+        assert 'which has retired' in quorate('verify', early, '--keys', later, fails=True)
+        assert 'key: "early"' in quorate('verify', early, '--keys', later, '--accept-retired')
 
 
 def a_rewritten_history_leaves_evidence() -> None:

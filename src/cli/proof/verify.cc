@@ -45,9 +45,26 @@ std::string quoted_bytes(const Command& command, std::string_view bytes) {
   return command.hex() ? command.shown(bytes) : fmt::format("{:?}", bytes);
 }
 
+struct Trust {
+  proof::Keys keys;
+  bool retired_too = false;
+
+  // Former signers keep their keys, and nothing ties what they sign to the tree of today.
+  [[nodiscard]] proof::Certificate accept(proof::Parsed<proof::Certificate> checked,
+                                          const std::string& file) const {
+    auto certificate = valid(std::move(checked), file);
+    if (retired_too || certificate.set.number >= keys.back().set.number) return certificate;
+    throw Failure{kError,
+                  fmt::format("{} is signed by set {}, which has retired. Its members could have made it "
+                              "up since. If you had the file before that, or still trust them, add "
+                              "--accept-retired",
+                              file, certificate.set.number)};
+  }
+};
+
 int report_receipt(const Command& command, const std::string& file, const proof::Receipt& receipt,
-                   const proof::Keys& keys) {
-  const auto certificate = valid(check_receipt(receipt, keys), file);
+                   const Trust& trust) {
+  const auto certificate = trust.accept(check_receipt(receipt, trust.keys), file);
   const auto put = put_of(receipt);
   if (put && put->outcome.error != 0)
     throw Failure{kError, fmt::format("{} shows a put that the cluster refused", file)};
@@ -78,10 +95,11 @@ int report_keys(const proof::Keys& keys) {
   return kOk;
 }
 
-int report_file(const Command& command, const std::string& file, const proof::Keys& keys) {
+int report_file(const Command& command, const std::string& file, const Trust& trust) {
+  const proof::Keys& keys = trust.keys;
   const std::string text = read_proof_file(file);
   if (text.starts_with(proof::receipt_heading))
-    return report_receipt(command, file, valid(proof::parse_receipt(text), file), keys);
+    return report_receipt(command, file, valid(proof::parse_receipt(text), file), trust);
   if (text.starts_with(proof::signers_heading))
     return report_keys(valid(follow(keys, valid(proof::parse_keys(text), file)), file));
   if (text.starts_with(proof::fork_heading)) {
@@ -90,7 +108,7 @@ int report_file(const Command& command, const std::string& file, const proof::Ke
                       larger.checkpoint.origin, in_words(smaller), in_words(larger)));
     return kOk;
   }
-  const auto certificate = valid(proof::check_checkpoint(text, keys), file);
+  const auto certificate = trust.accept(proof::check_checkpoint(text, keys), file);
   print(fmt::format("valid checkpoint\nlog: {}\ncheckpoint: {}\n", certificate.checkpoint.origin,
                     in_words(certificate)));
   return kOk;
@@ -124,12 +142,14 @@ log.keys is a copy of /log/keys that you trust. Later keys are followed from the
 A receipt shows that a write happened, not that its value is still the current one.)");
   std::string file;
   std::string keys_file;
+  Trust trust;
   command.app().add_option("file", file, "a receipt, a checkpoint, evidence of a fork, or later keys");
   command.app().add_option("--keys", keys_file, "the keys that you trust")->type_name("FILE")->required();
+  command.app().add_flag("--accept-retired", trust.retired_too, "trust the former sets of signers too");
   return command.run(std::move(args), [&] {
     if (command.format() != Format::simple) throw Failure{kBadFeature, "verify has only --write-out=simple"};
-    const auto keys = read_trusted_keys(keys_file);
-    return file.empty() ? report_keys(keys) : report_file(command, file, keys);
+    trust.keys = read_trusted_keys(keys_file);
+    return file.empty() ? report_keys(trust.keys) : report_file(command, file, trust);
   });
 }
 

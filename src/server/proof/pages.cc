@@ -41,26 +41,28 @@ class LogRequest final : public http::Receiver {
 };
 using LogRequestPtr = boost::intrusive_ptr<LogRequest>;
 
-// Calls once this member has all that was acknowledged, or knows that it can not tell.
+// Calls with true once this member has all that was acknowledged, or with false if it can not tell.
 template <class Then>
 void when_current(runtime::Keyspace& keyspace, http::Exchange& exchange, Then then) {
   const LogRequestPtr request(new LogRequest(exchange));
   exchange.accept(request);
-  if (keyspace.leader().none()) return then(request);
-  keyspace.read(replicated_log::ReadMode::quorum,
-                [request, then](const replica::Outcome<Index>& /*outcome*/) {
-                  if (request->exchange() != nullptr) then(request);
-                });
+  if (keyspace.leader().none()) return then(request, false);
+  keyspace.read(replicated_log::ReadMode::quorum, [request, then](const replica::Outcome<Index>& outcome) {
+    if (request->exchange() != nullptr) then(request, outcome.has_value());
+  });
 }
 
 // Without a quorum, the last certificate is still true.
-void serve_checkpoint(runtime::Keyspace& keyspace, const LogRequestPtr& request) {
-  keyspace.certify([&keyspace, request](const replica::Attested& checkpoint) {
+// A member that lags must not have its old tree signed afresh.
+void serve_checkpoint(runtime::Keyspace& keyspace, const LogRequestPtr& request, bool current) {
+  auto answer = [&keyspace, request](const replica::Attested& checkpoint) {
     if (request->exchange() == nullptr) return;
     const std::string& note = checkpoint ? *checkpoint : keyspace.replica().certifier().latest();
     if (!note.empty()) return answer_log(*request->exchange(), 200, note);
     answer_log(*request->exchange(), 503, "no checkpoint now: " + checkpoint.error() + "\n");
-  });
+  };
+  if (!current) return answer(std::unexpected("this node can not reach a quorum"));
+  keyspace.certify(std::move(answer));
 }
 
 void serve_keys(const proof::Log& log, http::Exchange& exchange) {
@@ -88,13 +90,14 @@ void route_log(runtime::Keyspace& keyspace, http::Exchange& exchange) {
     return answer_log(exchange, certifier.wanted() ? 503 : 404, certifier.why_not_begun() + "\n");
   if (path == "keys") return serve_keys(log, exchange);
   if (path == "checkpoint")
-    return when_current(keyspace, exchange,
-                        [&keyspace](const LogRequestPtr& request) { serve_checkpoint(keyspace, request); });
+    return when_current(keyspace, exchange, [&keyspace](const LogRequestPtr& request, bool current) {
+      serve_checkpoint(keyspace, request, current);
+    });
   const auto tile = proof::parse_tile_path(path);
   if (!tile) return answer_log(exchange, 404, "below /log/ there are checkpoint, keys and tile/\n");
   if (log.tree().holds(*tile) || log.tree().pruned(*tile)) return serve_tile(log.tree(), *tile, exchange);
   // Behind a load balancer, the checkpoint may have come from a member that is further.
-  when_current(keyspace, exchange, [&log, tile = *tile](const LogRequestPtr& request) {
+  when_current(keyspace, exchange, [&log, tile = *tile](const LogRequestPtr& request, bool /*current*/) {
     serve_tile(log.tree(), tile, *request->exchange());
   });
 }

@@ -21,7 +21,7 @@ std::expected<replica::Verifiable, std::string> verifiable_settings(const Config
 
 std::string verifiable_log_in_use(runtime::Node& node) {
   for (const auto* each : node.keyspaces()) {
-    if (node.keyspace(each->name())->replica().certifier().log().begun())
+    if (node.keyspace(each->name())->replica().certifier().log().rows() != 0)
       return "a verifiable log in keyspace '" + each->name() + "'";
   }
   return {};
