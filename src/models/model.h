@@ -113,6 +113,10 @@ class Model {
   // already uses. A member without one of those would compute a different state.
   [[nodiscard]] virtual std::vector<std::string> abilities() const { return {}; }
   [[nodiscard]] virtual std::vector<std::string> relies_on() const { return {}; }
+
+  // So much log time may pass before the command of periodic() has anything else to do. Where each tick costs
+  // a round of votes, it is asked for less often then.
+  [[nodiscard]] virtual Duration may_rest() const { return {}; }
 };
 
 }  // namespace quorate::models

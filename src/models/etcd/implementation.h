@@ -49,6 +49,9 @@ class Implementation final : public EtcdModel {
   void forget_nodes(storage::Transaction& txn) override;
   void committed(Index) override;
   std::optional<Bytes> periodic(const ClockReading& now) override;
+  [[nodiscard]] Duration may_rest() const override {
+    return state_.sweep_to != 0 ? Duration() : leases_.until_first_end(state_.log_time);
+  }
   std::optional<Bytes> diverged(NodeId member) override;
   // Everything the state holds is in `state_`, be it as a hash.
   [[nodiscard]] std::uint32_t digest_format() const override { return 2; }  // 1: sweeps had no bound in bytes

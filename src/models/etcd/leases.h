@@ -41,6 +41,10 @@ class Leases {
   [[nodiscard]] std::vector<std::int64_t> by_end(Duration log_time) const;
   // What is left of one, in whole seconds.
   [[nodiscard]] static std::int64_t seconds_left(const LeaseRecord& lease, Duration log_time);
+  // Zero while the time of one has not begun.
+  [[nodiscard]] Duration until_first_end(Duration log_time) const {
+    return by_expiry_.empty() || !by_begin_.empty() ? Duration() : by_expiry_.begin()->first - log_time;
+  }
   // The ones that are due, earliest first, ties by id; at most `limit`.
   [[nodiscard]] std::vector<std::int64_t> expired(Duration log_time, std::size_t limit) const;
 
