@@ -38,6 +38,7 @@ struct HostedKeyspace {
 struct Hosted {  // what a node carries, and could; release 0.1 says nothing of it
   std::vector<HostedKeyspace> keyspaces{};
   std::vector<std::string> protocols{};
+  bool pooled = false;  // it is in a pool, so it may lack any keyspace
 };
 
 // The dialling side, first.
@@ -119,7 +120,7 @@ struct Pong {
 using Control = std::variant<Hello, Welcome, Refuse, Invite, Ping, Pong, Challenge, Proof, LoginStep>;
 
 BOOST_DESCRIBE_STRUCT(HostedKeyspace, (), (name, protocol, generation, abilities, model))
-BOOST_DESCRIBE_STRUCT(Hosted, (), (keyspaces, protocols))
+BOOST_DESCRIBE_STRUCT(Hosted, (), (keyspaces, protocols, pooled))
 BOOST_DESCRIBE_STRUCT(Hello, (),
                       (version, cluster, from, to, instance, peer_urls, claims, hosted, nonce, question))
 BOOST_DESCRIBE_STRUCT(Proof, (), (key, signature))

@@ -144,13 +144,22 @@ TEST(Control, GoldenBytes) {
                               .instance = 9,
                               .peer_urls = {"http://a:1"}};
   const std::string bytes = codec::encode(hello).str();
-  EXPECT_EQ(bytes, std::string("\x00\x17\x01\x05\x01\x02\x09\x01\x0ahttp://a:1\x00\x02\x00\x00\x00\x00", 25));
+  EXPECT_EQ(bytes,
+            std::string("\x00\x18\x01\x05\x01\x02\x09\x01\x0ahttp://a:1\x00\x03\x00\x00\x00\x00\x00", 26));
   const Control welcome = Welcome{.cluster = ClusterId(5),
                                   .from = NodeId(1),
                                   .instance = 9,
                                   .removed_from = {KeyspaceId(7), KeyspaceId(8)}};
   EXPECT_EQ(codec::encode(welcome).str(),
-            std::string("\x01\x0a\x01\x05\x01\x09\x02\x07\x08\x02\x00\x00", 12));
+            std::string("\x01\x0b\x01\x05\x01\x09\x02\x07\x08\x03\x00\x00\x00", 13));
+}
+
+TEST(Control, AWelcomeOfAnEarlierVersionTellsOfNoPool) {
+  const auto control =
+      codec::decode<Control>(Bytes::copy({"\x01\x0a\x01\x05\x01\x09\x02\x07\x08\x02\x00\x00", 12}));
+  ASSERT_TRUE(control && std::holds_alternative<Welcome>(*control));
+  EXPECT_EQ(std::get<Welcome>(*control).removed_from.size(), 2U);
+  EXPECT_FALSE(std::get<Welcome>(*control).hosted.pooled);
 }
 
 TEST(Control, AWelcomeOfAnEarlierVersionTellsOfNoRemoval) {

@@ -1,7 +1,10 @@
 #include "node/config.h"
 
 #include <algorithm>
+#include <charconv>
+#include <iterator>
 
+#include "core/id_text.h"
 #include "replica/lineage.h"
 
 namespace quorate::node {
@@ -12,7 +15,30 @@ KeyspaceId keyspace_id(const std::string& name) {
   return KeyspaceId(hash == 0 ? 1 : hash);
 }
 
-KeyspaceId KeyspaceConfig::group() const { return id.none() ? keyspace_id(name) : id; }
+std::string state_of_seat(NodeId seat) { return "@" + to_hex(seat); }
+
+NodeId seat_of_state(const std::string& state) {
+  NodeId seat;
+  if (state.starts_with('@')) std::from_chars(state.data() + 1, state.data() + state.size(), seat.value, 16);
+  return seat;
+}
+
+std::expected<void, std::string> Config::recall_from(const std::map<RecordKey, Bytes>& records) {
+  if (!recall.from || records.empty()) return {};
+  auto placed = recall.from(records);
+  if (!placed) return std::unexpected(placed.error());
+  spent = std::move(placed->spent);
+  std::erase_if(keyspaces, [this](const KeyspaceConfig& each) { return each.seat || spent(each.group()); });
+  std::ranges::move(placed->seats, std::back_inserter(keyspaces));
+  return {};
+}
+
+KeyspaceId KeyspaceConfig::group() const {
+  if (seat) return KeyspaceId(seat.value);
+  return id.none() ? keyspace_id(name) : id;
+}
+
+std::string KeyspaceConfig::state() const { return seat ? state_of_seat(seat) : name; }
 
 Descriptor KeyspaceConfig::descriptor() const {
   if (runs) return *runs;

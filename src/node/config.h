@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
@@ -37,8 +38,12 @@ struct KeyspaceConfig {
   bool at_first = false;  // the configured one counts for new data only: other data goes on under its own
   std::string model_name = {};  // if given, data and members with another one are refused
   KeyspaceId id = {};           // in the log and on the links; none: the hash of its name
+  NodeId seat = {};         // that a pool gave it (seating.h); then settings.initial is the pool's to fill in
+  bool sleeps = false;      // while nothing happens; only a seat does
+  bool expendable = false;  // a seat whose keyspace can do without it
 
-  [[nodiscard]] KeyspaceId group() const;       // that id
+  [[nodiscard]] KeyspaceId group() const;       // that id, or the seat's
+  [[nodiscard]] std::string state() const;      // the name of its state in the Store
   [[nodiscard]] Descriptor descriptor() const;  // of the configured protocol, whichever way it was given
   [[nodiscard]] std::vector<Descriptor> protocols() const;     // that one first
   void go_on_with(const std::map<RecordKey, Bytes>& records);  // of its log
@@ -46,6 +51,24 @@ struct KeyspaceConfig {
 
 // Never zero: zero is the links' own.
 [[nodiscard]] KeyspaceId keyspace_id(const std::string& name);
+
+// No keyspace has such a name.
+[[nodiscard]] std::string state_of_seat(NodeId seat);
+[[nodiscard]] NodeId seat_of_state(const std::string& state);  // none: that is the state of no seat
+
+// In the log of a seat that has lost its entries, and could not go on without them. It is never opened again.
+inline constexpr const char* closed_key = "node/closed";
+
+// What a pool has placed on this node, as the records of its group tell. They are in the same log, so they
+// are never older than what a seat has promised.
+struct Recall {
+  struct Placed {
+    std::vector<KeyspaceConfig> seats;
+    std::function<bool(KeyspaceId)> spent;  // the group is over here, also if it is a configured keyspace
+  };
+  std::string group;
+  std::function<std::expected<Placed, std::string>(const std::map<RecordKey, Bytes>& records)> from;
+};
 
 struct Config {
   NodeId self;
@@ -63,6 +86,11 @@ struct Config {
   Duration tend_interval{};  // zero: never
   std::vector<KeyspaceConfig> keyspaces;
   std::vector<GroupConfig> groups;  // beside the keyspaces
+  Recall recall = {};
+  std::function<bool(KeyspaceId)> spent = {};  // as recalled
+
+  // Brings `keyspaces` to what the records of `recall.group` say.
+  [[nodiscard]] std::expected<void, std::string> recall_from(const std::map<RecordKey, Bytes>& records);
 };
 
 }  // namespace quorate::node

@@ -10,13 +10,15 @@
 namespace quorate::node {
 namespace {
 
-// Whether every other member of the keyspace has told of a release that `has` what is wanted.
+// Whether every other member of the keyspace has told of a release that `has` what is wanted. A node with a
+// seat has all of this release.
 template <class Has>
 std::expected<void, std::string> all_have(const Keyspace& keyspace, const std::map<NodeId, net::Hosted>& told,
-                                          const std::string& wanted, Has has) {
+                                          const Seating* seating, const std::string& wanted, Has has) {
   const auto status = keyspace.status();
   for (const auto& member : status.membership.members) {
     if (member.id == status.self) continue;
+    if (seating != nullptr && (keyspace.seated() || seating->is_seat(member.id))) continue;
     const auto known = told.find(member.id);
     if (known == told.end()) {
       return std::unexpected(fmt::format(
@@ -61,22 +63,24 @@ net::Hosted Fit::hosted() const {
   for (const auto& [id, keyspace] : *keyspaces_) {
     const auto& generation = keyspace->generation();
     mine.keyspaces.push_back({keyspace->name(), generation.protocol, generation.number,
-                              keyspace->model().abilities(), keyspace->model_name()});
+                              keyspace->replica().abilities(), keyspace->model_name()});
   }
   mine.protocols = protocols_;
+  mine.pooled = seating_ != nullptr;
   return mine;
 }
 
 std::optional<std::string> Fit::misfit(NodeId peer, const net::Hosted& theirs) const {
   const std::string here = "node " + to_hex(self_);
   const std::string there = "node " + to_hex(peer);
+  const bool of_0_1 = theirs.keyspaces.empty() && !theirs.pooled;
   std::vector<std::string> own;
   std::vector<std::string> others;
   for (const auto& keyspace : theirs.keyspaces) others.push_back(keyspace.name);
   for (const auto& [id, keyspace] : *keyspaces_) {
     own.push_back(keyspace->name());
     const auto& generation = keyspace->generation();
-    if (theirs.keyspaces.empty() && generation.number != 0) {
+    if (of_0_1 && generation.number != 0) {
       return fmt::format(
           "{} runs a release that can not follow the keyspace '{}' to the protocol {}, which {} "
           "has: upgrade {}",
@@ -91,8 +95,8 @@ std::optional<std::string> Fit::misfit(NodeId peer, const net::Hosted& theirs) c
           keyspace->name(), keyspace->model_name(), here, same->model, there);
     }
     const auto lacks =
-        without(keyspace->model().relies_on(), known ? same->abilities : std::vector<std::string>());
-    if (!lacks.empty() && (known || theirs.keyspaces.empty()))
+        without(keyspace->replica().relies_on(), known ? same->abilities : std::vector<std::string>());
+    if (!lacks.empty() && (known || of_0_1))
       return fmt::format("{} runs a release that does not know the {} that the keyspace '{}' has: upgrade it",
                          there, fmt::join(lacks, ", "), keyspace->name());
     if (same == theirs.keyspaces.end() || same->generation != generation.number) continue;
@@ -103,7 +107,7 @@ std::optional<std::string> Fit::misfit(NodeId peer, const net::Hosted& theirs) c
           keyspace->name(), generation.protocol, here, same->protocol, there);
     }
   }
-  if (others.empty()) return std::nullopt;  // release 0.1 does not say
+  if (of_0_1 || theirs.pooled || seating_ != nullptr) return std::nullopt;
   const auto only_here = without(own, others);
   const auto only_there = without(others, own);
   if (only_here.empty() || only_there.empty()) return std::nullopt;
@@ -116,7 +120,7 @@ void Fit::met(NodeId peer, const net::Hosted& theirs) {
   auto& known = hosted_by_[peer];
   const bool first = known.keyspaces != theirs.keyspaces;
   known = theirs;
-  if (!first || theirs.keyspaces.empty()) return;
+  if (!first || theirs.keyspaces.empty() || theirs.pooled) return;
   for (const auto& [id, keyspace] : *keyspaces_) {
     if (std::ranges::find(theirs.keyspaces, keyspace->name(), &net::HostedKeyspace::name) !=
         theirs.keyspaces.end())
@@ -129,7 +133,7 @@ void Fit::met(NodeId peer, const net::Hosted& theirs) {
 }
 
 std::expected<void, std::string> Fit::all_able(const Keyspace& keyspace, const std::string& ability) const {
-  return all_have(keyspace, hosted_by_, ability, [&](const net::Hosted& theirs) {
+  return all_have(keyspace, hosted_by_, seating_, ability, [&](const net::Hosted& theirs) {
     const auto same = std::ranges::find(theirs.keyspaces, keyspace.name(), &net::HostedKeyspace::name);
     return same != theirs.keyspaces.end() && without({ability}, same->abilities).empty();
   });
@@ -139,7 +143,7 @@ std::expected<void, std::string> Fit::all_run(const Keyspace& keyspace, const st
   if (std::ranges::find(protocols_, protocol) == protocols_.end())
     return std::unexpected(
         fmt::format("there is no protocol \"{}\"; there are: {}", protocol, fmt::join(protocols_, ", ")));
-  return all_have(keyspace, hosted_by_, "the protocol " + protocol,
+  return all_have(keyspace, hosted_by_, seating_, "the protocol " + protocol,
                   [&](const net::Hosted& theirs) { return without({protocol}, theirs.protocols).empty(); });
 }
 

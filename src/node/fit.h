@@ -11,6 +11,7 @@
 
 #include "net/frame.h"
 #include "node/keyspace.h"
+#include "node/seating.h"
 #include "node/tap.h"
 
 namespace quorate::node {
@@ -19,6 +20,7 @@ class Fit {
  public:
   Fit(NodeId self, const Keyspaces& keyspaces, Tap& tap) : self_(self), keyspaces_(&keyspaces), tap_(&tap) {}
 
+  void seat_by(const Seating* seating) { seating_ = seating; }
   void has_protocols_of(const KeyspaceConfig& keyspace);
   [[nodiscard]] const std::vector<std::string>& protocols() const { return protocols_; }
 
@@ -38,6 +40,7 @@ class Fit {
   NodeId self_;
   const Keyspaces* keyspaces_;
   Tap* tap_;
+  const Seating* seating_ = nullptr;
   std::vector<std::string> protocols_;       // that this program has
   std::map<NodeId, net::Hosted> hosted_by_;  // as last told
 };

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -30,7 +31,8 @@ class Io {
   virtual void send(NodeId to, KeyspaceId group, Bytes frame) = 0;
   virtual void announce(KeyspaceId channel, const Bytes& word) = 0;  // to all peers, before the turn ends
   using Addresses = std::map<NodeId, std::vector<std::string>>;
-  virtual void link(const Addresses& peers) = 0;                      // these are dialled from now on
+  virtual void link(const Addresses& peers) = 0;           // these are dialled from now on
+  virtual void hush(const std::set<NodeId>& /*peers*/) {}  // the pulse watches these, so their links may idle
   [[nodiscard]] virtual std::string key_of(NodeId member) const = 0;  // empty if none is known
   virtual void keep_key(NodeId member, const std::string& key) = 0;
 

@@ -25,6 +25,7 @@ Keyspace::Keyspace(Node& node, KeyspaceConfig config, std::unique_ptr<storage::E
                std::ranges::all_of(recovered.records, [this](const auto& record) {
                  return repeats_configuration({record.first, record.second}, config_);
                });
+  if (seated() && config_.sleeps) nap_.emplace(node.io(), id_);
   auto of_replica = config_.replica;
   of_replica.protocols = config_.protocols();
   of_replica.protocol = of_replica.protocols.front().name;
@@ -38,6 +39,7 @@ Keyspace::Keyspace(Node& node, KeyspaceConfig config, std::unique_ptr<storage::E
 template <class F>
 void Keyspace::enter(F&& call) {
   dirty_ = true;
+  if (seated() && !std::exchange(stirred_, true)) node_.stir(id_);
   if (inside_) {
     deferred_.emplace_back(std::forward<F>(call));
     return;
@@ -48,7 +50,43 @@ void Keyspace::enter(F&& call) {
   inside_ = false;
 }
 
+bool Keyspace::may_lie_under(const std::string& protocol) const {
+  return std::ranges::any_of(config_.protocols(), [&](const Descriptor& each) {
+    return each.name == protocol && each.faults == FaultModel::byzantine;
+  });
+}
+
+void Keyspace::asked() {
+  ++requests_;
+  active();
+}
+
+void Keyspace::active() {
+  if (!nap_) return;
+  active_at_ = node_.io().env().now;
+  wake();
+}
+
+// The replica's tick runs while anything waits for an outcome. Where a log is made of single agreements,
+// members watch each other and not a leader, so one that wakes would not wake the rest.
+bool Keyspace::drowsy(Duration quiet_for) const {
+  if (!nap_ || node_.io().env().now - active_at_ < quiet_for || nap_->is_set(replica::Common::tick_timer))
+    return false;
+  const auto all = config_.protocols();
+  const auto runs = std::ranges::find(all, protocol_name(), &Descriptor::name);
+  return runs != all.end() && runs->family == Family::replicated_log &&
+         replica_->applied() == replica_->committed() && !replica_->rejoining() && !flush_due_;
+}
+
+void Keyspace::wake(Duration most) {
+  if (!asleep() || closed_) return;
+  nap_->wake(most);
+  active_at_ = node_.io().env().now;
+  node_.seating()->woke(*this);
+}
+
 void Keyspace::start() {
+  active();
   enter([this](Env& env) { replica_->start(env); });
 }
 
@@ -57,8 +95,9 @@ void Keyspace::receive(NodeId from, const Bytes& frame) {
 }
 
 void Keyspace::timer(TimerId id) {
+  if (nap_) nap_->fired(id);
   enter([this, id](Env& env) {
-    if (node_.excused(leader_, env.now)) replica_->timer(env, Excuse::timer);
+    if (node_.excused(node_.node_of(leader_), env.now)) replica_->timer(env, Excuse::timer);
     replica_->timer(env, id);
   });
 }
@@ -74,6 +113,7 @@ void Keyspace::checkpoint() {
 
 void Keyspace::propose(Bytes command, replica::Done done, std::uint64_t stream) {
   node_.weigh(command.size());
+  asked();
   enter([this, command = std::move(command), done = std::move(done), stream](Env& env) mutable {
     replica_->propose(env, std::move(command), std::move(done), stream);
   });
@@ -81,6 +121,7 @@ void Keyspace::propose(Bytes command, replica::Done done, std::uint64_t stream) 
 
 // All reads that waited for one barrier are answered at a stretch, and each may be large.
 void Keyspace::read(replicated_log::ReadMode mode, replica::ReadDone done) {
+  asked();
   auto answer = [this, done = std::move(done)](replica::Outcome<Index> outcome) mutable {
     done(std::move(outcome));
     node_.tell_if_busy();
@@ -91,6 +132,7 @@ void Keyspace::read(replicated_log::ReadMode mode, replica::ReadDone done) {
 }
 
 void Keyspace::read_from(Index index, replica::ReadDone done) {
+  asked();
   enter([this, index, done = std::move(done)](Env& env) mutable {
     replica_->read_from(env, index, std::move(done));
   });
@@ -119,8 +161,25 @@ void Keyspace::change_protocol(std::string protocol, replica::GenerationDone don
   });
 }
 
+void Keyspace::certify(replica::CertifyDone done) {
+  asked();
+  enter([this, done = std::move(done)](Env& env) mutable { replica_->certify(env, std::move(done)); });
+}
+
+void Keyspace::prove(Bytes command, replica::ProveDone done) {
+  node_.weigh(command.size());
+  asked();
+  enter([this, command = std::move(command), done = std::move(done)](Env& env) mutable {
+    replica_->prove(env, std::move(command), std::move(done));
+  });
+}
+
+std::expected<void, std::string> Keyspace::all_able(const std::string& ability) const {
+  return node_.all_able(*this, ability);
+}
+
 bool Keyspace::turn() {
-  if (!std::exchange(dirty_, false)) return false;
+  if (!std::exchange(dirty_, false)) return stirred_ = false;
   while (!deferred_.empty()) {
     auto call = std::move(deferred_.front());
     deferred_.pop_front();
@@ -129,11 +188,12 @@ bool Keyspace::turn() {
   dirty_ = false;  // what follows proposes all of it
   enter([this](Env& env) { replica_->pump(env); });
   dirty_ = !deferred_.empty();
-  return dirty_;
+  return stirred_ = dirty_;
 }
 
 void Keyspace::close() {
   if (inside_) return;
+  closed_ = true;
   inside_ = true;  // completions that ask for more are answered below
   replica_->close();
   inside_ = false;
@@ -145,9 +205,15 @@ void Keyspace::close() {
 }
 
 void Keyspace::send(NodeId to, Bytes frame) {
-  if (to != node_.id()) node_.send(to, id_, std::move(frame));
+  if (to == self()) return;
+  wake();
+  Seating* seating = node_.seating();
+  if (seating != nullptr && (seated() || seating->is_seat(to)))
+    return seating->carry(*this, to, std::move(frame));
+  node_.send(to, id_, std::move(frame));
 }
 void Keyspace::persist(Ticket ticket, std::vector<Write> writes) {
+  active();
   untouched_ = untouched_ && std::ranges::all_of(writes, [this](const Write& write) {
                  const auto* put = std::get_if<PutRecord>(&write);
                  return put != nullptr && repeats_configuration(*put, config_);
@@ -158,25 +224,34 @@ void Keyspace::persist(Ticket ticket, std::vector<Write> writes) {
   }
   node_.persist(id_, ticket, std::move(writes));
 }
-void Keyspace::applying() { node_.write_log(); }
+void Keyspace::applying() {
+  active();
+  node_.write_log();
+}
 void Keyspace::handling(std::size_t bytes) {
   node_.weigh(bytes);
   node_.tell_if_busy();
 }
-void Keyspace::set_timer(TimerId id, Instant at) { node_.io().set_timer(id_, id, at); }
-void Keyspace::cancel_timer(TimerId id) { node_.io().cancel_timer(id_, id); }
+void Keyspace::set_timer(TimerId id, Instant at) {
+  if (!nap_) return node_.io().set_timer(id_, id, at);
+  if (id == replica::Common::tick_timer) wake();
+  nap_->set(id, at);
+}
+void Keyspace::cancel_timer(TimerId id) { nap_ ? nap_->cancel(id) : node_.io().cancel_timer(id_, id); }
 
 // A full disk is waited for: until the state is flushed the log is not cut, and that is all that is lost.
 void Keyspace::flush_state(Index upto) {
   flush_due_.reset();
   if (node_.free_bytes() < replica_->engine().bytes_unflushed()) return flush_later(upto);
-  node_.io().flush(id_, upto, replica_->engine(), [this, upto](const storage::IoResult<void>& flushed) {
+  auto ended = [this, upto, alive = std::weak_ptr(alive_)](const storage::IoResult<void>& flushed) {
+    if (alive.expired()) return;
     if (!flushed && flushed.error().kind == storage::IoErrorKind::full) return flush_later(upto);
     if (!flushed)
-      return node_.halt("the state of keyspace '" + config_.name +
-                        "' could not be written: " + flushed.error().what);
+      return node_.fail(*this, "the state of keyspace '" + config_.name +
+                                   "' could not be written: " + flushed.error().what);
     enter([this, upto](Env& env) { replica_->flushed(env, upto); });
-  });
+  };
+  node_.io().flush(id_, upto, replica_->engine(), std::move(ended));
 }
 
 void Keyspace::flush_later(Index upto) {
@@ -188,6 +263,7 @@ void Keyspace::flush_later(Index upto) {
 void Keyspace::tend() {
   constexpr std::size_t large_request = 4U << 20U;
   constexpr std::size_t until_next_time = 16U << 20U;  // lasts longer than from one call to the next
+  if (closed_ || (asleep() && !flush_due_)) return;
   if (largest_request_ > large_request) node_.weigh(until_next_time + largest_request_);
   if (const auto broken = replica_->check_invariants()) return halt("an invariant is broken: " + *broken);
   if (flush_due_ && !replica_->settled()) return;
@@ -200,7 +276,9 @@ void Keyspace::await_flush() {
   node_.io().end_flush(id_);
 }
 
-void Keyspace::halt(const std::string& reason) { node_.halt("keyspace '" + config_.name + "': " + reason); }
+void Keyspace::halt(const std::string& reason) {
+  node_.fail(*this, "keyspace '" + config_.name + "': " + reason);
+}
 
 void Keyspace::say(Tap::Level level, const std::string& words) {
   node_.tap().say(level, "keyspace " + config_.name + ": " + words);
@@ -213,13 +291,15 @@ void Keyspace::leader_changed(NodeId leader, Epoch epoch) {
   epoch_ = epoch;
   if (leader_observer_) leader_observer_();
   node_.tap().leader_changed(id_, leader, epoch);
+  node_.changed(*this);
   if (leader.none()) return say(Tap::Level::info, fmt::format("no leader, term {}", epoch.value));
-  const std::string who = leader == config_.settings.self ? "this node" : "node " + to_hex(leader);
+  const std::string who = leader == self() ? "this node" : "node " + to_hex(node_.node_of(leader));
   say(Tap::Level::info, fmt::format("{} leads in term {}", who, epoch.value));
 }
 
 void Keyspace::generation_changed(const replica::Generation& generation) {
   node_.tap().generation_changed(id_);
+  node_.changed(*this);
   say(Tap::Level::info,
       fmt::format("the protocol is {} from here on, generation {}", generation.protocol, generation.number));
 }
@@ -228,9 +308,10 @@ std::string Keyspace::key_of(NodeId member) const { return node_.key_of(member);
 void Keyspace::key_agreed(NodeId member, const std::string& key) { node_.keep_key(member, key); }
 
 void Keyspace::membership_changed(const Membership& membership) {
-  const Member* self = membership.find(config_.settings.self);
-  learner_ = self != nullptr && self->role == Role::learner;
+  const Member* own = membership.find(self());
+  learner_ = own != nullptr && own->role == Role::learner;
   node_.membership_changed(id_, membership);
+  node_.changed(*this);
 }
 
 }  // namespace quorate::node

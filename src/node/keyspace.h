@@ -16,6 +16,7 @@
 #include "core/replicated_log.h"
 #include "node/config.h"
 #include "node/group.h"
+#include "node/nap.h"
 #include "node/tap.h"
 #include "replica/replica.h"
 #include "storage/engine.h"
@@ -37,12 +38,20 @@ class Keyspace final : public Group, private replica::Host {
   void reconfigure(std::vector<Member> base, std::vector<Member> members, replica::Done done);
   void transfer(NodeId to, replica::Done done);
   void change_protocol(std::string protocol, replica::GenerationDone done);
+  void certify(replica::CertifyDone done);
+  void prove(Bytes command, replica::ProveDone done);
 
   [[nodiscard]] const std::string& name() const { return config_.name; }
   [[nodiscard]] const std::string& model_name() const { return config_.model_name; }
   [[nodiscard]] const std::string& protocol_name() const { return replica_->generation().protocol; }
   [[nodiscard]] const replica::Generation& generation() const { return replica_->generation(); }
   [[nodiscard]] KeyspaceId id() const { return id_; }
+  [[nodiscard]] NodeId self() const { return config_.settings.self; }  // as a member: the node, or a seat
+  [[nodiscard]] bool seated() const { return !config_.seat.none(); }
+  [[nodiscard]] const replicated_log::Settings& settings() const { return config_.settings; }
+  [[nodiscard]] std::uint64_t requests() const {
+    return requests_;
+  }  // commands and reads, since it was opened
   [[nodiscard]] replica::Replica::Status status() const { return replica_->status(); }
   [[nodiscard]] models::Model& model() { return replica_->model(); }
   [[nodiscard]] storage::Engine& engine() { return replica_->engine(); }
@@ -53,6 +62,7 @@ class Keyspace final : public Group, private replica::Host {
   [[nodiscard]] NodeId leader() const { return leader_; }
   [[nodiscard]] Epoch epoch() const { return epoch_; }
   [[nodiscard]] bool byzantine() const { return replica_->byzantine(); }  // see replica::Replica
+  [[nodiscard]] bool may_lie_under(const std::string& protocol) const;    // its members
   [[nodiscard]] std::vector<NodeId> counting() const { return replica_->counting(); }
   [[nodiscard]] bool learner() const { return learner_; }
   [[nodiscard]] bool untouched() const { return untouched_; }  // it has no entry, and never gave a vote
@@ -79,6 +89,13 @@ class Keyspace final : public Group, private replica::Host {
   // there may be any, this node always says that it is busy (busy.h).
   void allow_requests_of(std::size_t bytes) { largest_request_ = bytes; }
 
+  // Sleep (nap.h). The pool has the members fall asleep together. One wakes when it is asked for anything,
+  // and when it has anything to send, write or apply.
+  [[nodiscard]] bool asleep() const { return nap_ && nap_->asleep(); }
+  [[nodiscard]] bool drowsy(Duration quiet_for) const;  // it may sleep, and so long nothing has happened
+  void sleep() { nap_->sleep(); }
+  void wake(Duration most = Duration::max());  // no timer runs for longer than that
+
   // To look at. Whatever is asked of it must go through the calls above.
   [[nodiscard]] replica::Replica& replica() { return *replica_; }
 
@@ -95,6 +112,9 @@ class Keyspace final : public Group, private replica::Host {
  private:
   template <class F>
   void enter(F&& call);  // with the Env of the moment, or later if within the replica
+
+  void asked();
+  void active();
 
   void send(NodeId to, Bytes frame) override;
   void persist(Ticket ticket, std::vector<Write> writes) override;
@@ -113,6 +133,8 @@ class Keyspace final : public Group, private replica::Host {
   [[nodiscard]] std::string key_of(NodeId member) const override;
   void key_agreed(NodeId member, const std::string& key) override;
   void handling(std::size_t bytes) override;
+  [[nodiscard]] std::expected<void, std::string> all_able(const std::string& ability) const override;
+  void inform(const std::string& what) override { say(Tap::Level::info, what); }
 
   Node& node_;
   KeyspaceConfig config_;
@@ -132,6 +154,12 @@ class Keyspace final : public Group, private replica::Host {
   bool learner_ = false;
   bool untouched_ = false;
   std::size_t largest_request_ = 0;
+  std::uint64_t requests_ = 0;
+  bool closed_ = false;
+  bool stirred_ = false;  // the node knows that this seat wants a turn
+  std::optional<Nap> nap_;
+  Instant active_at_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();  // a flush may end behind this keyspace
 };
 
 using Keyspaces = std::map<KeyspaceId, Keyspace*>;

@@ -29,7 +29,7 @@ Node::Node(Config config, Io& io, Store& store, Tap& tap)
       tap_(&tap),
       fit_(config_.self, keyspaces_, tap),
       roster_(config_, keyspaces_, io, tap),
-      space_(config_, keyspaces_, io, tap) {}
+      space_(config_, all_, io, tap) {}
 
 Node::~Node() { destroy_groups(); }
 
@@ -37,8 +37,13 @@ Node::~Node() { destroy_groups(); }
 void Node::destroy_groups() {
   close();
   found_ = {};
+  seating_ = nullptr;
+  fit_.seat_by(nullptr);
+  roster_.seat_by(nullptr);
   std::erase_if(groups_, [this](const auto& group) { return !keyspaces_.contains(group.first); });
   keyspaces_.clear();
+  all_.clear();
+  seats_.clear();
   groups_.clear();
 }
 
@@ -52,6 +57,7 @@ std::expected<void, std::string> Node::recover() {
 }
 
 std::expected<void, std::string> Node::start() {
+  spent_ = std::move(found_.spent);
   for (auto& keyspace : std::exchange(config_.keyspaces, {})) {
     if (auto added = add(std::move(keyspace)); !added) return added;
   }
@@ -60,6 +66,7 @@ std::expected<void, std::string> Node::start() {
   }
   found_ = {};
   roster_.link();
+  for (auto& [id, seat] : seats_) seat->start();
   for (auto& [id, group] : groups_) group->start();
   space_.watch(false);
   tend_later();
@@ -69,35 +76,40 @@ std::expected<void, std::string> Node::start() {
 std::expected<void, std::string> Node::add(KeyspaceConfig config) {
   const std::string name = config.name;
   const KeyspaceId id = config.group();
-  if (groups_.contains(id)) return std::unexpected("keyspace '" + name + "' is there twice");
-  fit_.has_protocols_of(config);
-  if (!config.model_name.empty() && !store_->note_model(name, config.model_name)) {
+  if (group(id) != nullptr) return std::unexpected("keyspace '" + name + "' is there twice");
+  if (!config.seat && !config.model_name.empty() && !store_->note_model(name, config.model_name)) {
     tap_->say(Tap::Level::warning,
               fmt::format("keyspace {0}: can not note its model in {1}/state/{0}; the next start tries again",
                           name, store_->directory()));
   }
-  config.settings.self = config_.self;
-  config.settings.initial = config_.initial;
-  config.replica.self = config_.self;
-  config.replica.incarnation = config_.incarnation;
-  config.replica.signing = {config_.keys, Bytes::adopt(to_string(cluster()) + "/" + name), {}};
-  for (const auto& [sponsor, info] : config_.sponsors) config.replica.signing.sponsors.push_back(sponsor);
-
   Recovered& log = found_.log[id];
-  Found::State& state = found_.states.at(id);
   tap_->say(Tap::Level::info,
             fmt::format("keyspace {}: {} entries in the log{}", name, log.log.size(),
                         log.snapshot ? " behind a snapshot at " + to_string(log.snapshot->index) : ""));
+  tap_->opened(make(std::move(config), std::move(found_.states.at(id)), std::move(log)));
+  return {};
+}
+
+Keyspace& Node::make(KeyspaceConfig config, Found::State state, Recovered log) {
+  const KeyspaceId id = config.group();
+  fit_.has_protocols_of(config);
+  config.settings.self = config.replica.self = config.seat ? config.seat : config_.self;
+  if (!config.seat) config.settings.initial = config_.initial;
+  config.replica.incarnation = config_.incarnation;
+  config.replica.signing = {config_.keys, Bytes::adopt(to_string(cluster()) + "/" + config.name), {}};
+  for (const auto& [sponsor, info] : config_.sponsors) config.replica.signing.sponsors.push_back(sponsor);
+
   tap_->recovered(id, log, replica::State::read_applied(*state.live).index);
   auto made = std::make_unique<Keyspace>(*this, std::move(config), std::move(state.home),
                                          std::move(state.live), std::move(log));
   Keyspace& keyspace = *made;
+  all_[id] = &keyspace;
+  if (keyspace.seated()) return *(seats_[id] = std::move(made));
   keyspaces_[id] = &keyspace;
   groups_[id] = std::move(made);
   const Membership known = keyspace.status().membership;
   roster_.note(id, known.members.empty() ? config_.initial : known);
-  tap_->opened(keyspace);
-  return {};
+  return keyspace;
 }
 
 std::expected<void, std::string> Node::add(const GroupConfig& config) {
@@ -124,6 +136,56 @@ std::vector<const Keyspace*> Node::keyspaces() const {
   return all;
 }
 
+Keyspace* Node::find(KeyspaceId id) const {
+  const auto found = all_.find(id);
+  return found == all_.end() ? nullptr : found->second;
+}
+
+Group* Node::group(KeyspaceId id) const {
+  const auto found = groups_.find(id);
+  return found == groups_.end() ? find(id) : found->second.get();
+}
+
+// What its pool wants.
+
+void Node::seat_by(Seating& seating) {
+  seating_ = &seating;
+  fit_.seat_by(seating_);
+  roster_.seat_by(seating_);
+  roster_.link();
+}
+
+std::expected<Keyspace*, std::string> Node::add_seat(KeyspaceConfig config) {
+  auto home = store_->home(config);
+  auto live = replica::Replica::recover_state(*home, {});
+  if (!live) return std::unexpected(live.error().what);
+  Keyspace& keyspace = make(std::move(config), {std::move(home), std::move(*live)}, {});
+  tap_->opened(keyspace);
+  keyspace.start();
+  return &keyspace;
+}
+
+void Node::unload(KeyspaceId id) {
+  Keyspace* keyspace = find(id);
+  if (keyspace == nullptr) return;
+  keyspace->close();
+  io_->end_flush(id);
+  all_.erase(id);
+  if (seats_.erase(id) != 0) return;
+  keyspaces_.erase(id);
+  groups_.erase(id);
+  roster_.forget(id);
+  roster_.link();
+}
+
+void Node::erase(KeyspaceId id, const std::string& state) {
+  unload(id);
+  if (auto erased = store_->erase_state(state); !erased)
+    tap_->say(Tap::Level::warning, erased.error() + "; the next start tries again");
+  io_->append(id, Ticket(UINT64_MAX), {storage::end_of_group()});
+  tap_->erased(id);
+}
+
 // A turn.
 
 void Node::begin_turn() {
@@ -141,17 +203,30 @@ void Node::receive(NodeId from, KeyspaceId group, const Bytes& frame) {
 
 void Node::timer(KeyspaceId group, TimerId id) {
   if (group == of_the_node) return tend();
-  if (const auto found = groups_.find(group); found != groups_.end()) found->second->timer(id);
+  if (Group* its = this->group(group)) its->timer(id);
+}
+
+void Node::persisted(KeyspaceId group, Ticket upto) {
+  if (Group* its = this->group(group)) its->persisted(upto);
+}
+
+void Node::disconnected(NodeId peer) {
+  load_.gone(peer);
+  if (seating_ != nullptr) seating_->link_lost(peer);
 }
 
 bool Node::turn() {
+  for (const KeyspaceId id : std::exchange(stirred_, {})) {
+    if (Keyspace* seat = find(id); seat != nullptr && seat->turn()) stirred_.push_back(id);
+  }
   bool more = false;
   for (auto& [id, group] : groups_) more |= group->turn();
-  return space_.watch_as_the_log_grows() || more;
+  return space_.watch_as_the_log_grows() || more || !stirred_.empty();
 }
 
 void Node::close() {
   for (auto& [id, group] : groups_) group->close();
+  for (auto& [id, seat] : seats_) seat->close();
 }
 
 void Node::tend_later() {
@@ -163,7 +238,7 @@ void Node::tend_later() {
 void Node::tend() {
   space_.bound_log();
   space_.watch(true);
-  for (const auto& [id, keyspace] : keyspaces_) keyspace->tend();
+  for (const auto& [id, keyspace] : all_) keyspace->tend();
   for (const auto keyspace : roster_.removed_from(id())) left(keyspace, "the log records the removal");
   tend_later();
 }
@@ -203,9 +278,20 @@ void Node::halt(const std::string& reason) {
   tap_->halts(reason);
 }
 
+void Node::fail(Keyspace& keyspace, const std::string& reason) {
+  if (seating_ == nullptr || !seating_->failed(keyspace)) return halt(reason);
+  tap_->say(Tap::Level::critical, "a replica stops, and this node goes on without it: " + reason);
+}
+
+void Node::changed(Keyspace& keyspace) {
+  if (seating_ != nullptr) seating_->changed(keyspace);
+}
+
 void Node::membership_changed(KeyspaceId keyspace, const Membership& membership) {
-  roster_.note(keyspace, membership);
-  roster_.link();
+  if (!seats_.contains(keyspace)) {
+    roster_.note(keyspace, membership);
+    roster_.link();
+  }
   tap_->membership_changed(keyspace, membership);
 }
 
@@ -218,6 +304,8 @@ void Node::keep_key(NodeId member, const std::string& key) {
 
 void Node::change_protocol(Keyspace& keyspace, const std::string& protocol, ProtocolChanged done) {
   if (auto able = fit_.all_run(keyspace, protocol); !able) return done(std::unexpected(able.error()));
+  if (seating_ != nullptr && keyspace.may_lie_under(protocol))
+    return done(std::unexpected("a pool trusts its nodes, so its keyspaces can not run " + protocol));
   keyspace.change_protocol(protocol,
                            [done = std::move(done)](replica::Outcome<replica::Generation> outcome) mutable {
                              if (outcome) return done(*std::move(outcome));
@@ -233,9 +321,13 @@ void Node::told_removed(NodeId by, const std::vector<KeyspaceId>& from) {
   }
 }
 
+// A node of a pool stays, whatever keyspaces it holds.
 void Node::left(KeyspaceId keyspace, const std::string& how_known) {
-  if (!roster_.left(keyspace, how_known)) return;
-  removed_ = true;
+  if (seating_ == nullptr && roster_.left(keyspace, how_known)) leave(how_known);
+}
+
+void Node::leave(const std::string& how_known) {
+  if (std::exchange(removed_, true)) return;
   tap_->say(Tap::Level::critical,
             fmt::format("the cluster has removed this member, {:x}, for good ({})", id().value, how_known));
   if (auto marked = store_->mark_removed(); !marked) tap_->say(Tap::Level::warning, marked.error());

@@ -18,7 +18,9 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "node/busy.h"
@@ -29,6 +31,7 @@
 #include "node/keyspace.h"
 #include "node/recovery.h"
 #include "node/roster.h"
+#include "node/seating.h"
 #include "node/space.h"
 #include "node/store.h"
 #include "node/tap.h"
@@ -45,6 +48,7 @@ class Node {
   [[nodiscard]] NodeId id() const { return config_.self; }
   [[nodiscard]] ClusterId cluster() const { return config_.cluster; }
   [[nodiscard]] std::uint64_t incarnation() const { return config_.incarnation; }
+  // Those of the configuration. A pool knows its seats.
   [[nodiscard]] Keyspace* keyspace(const std::string& name);  // null if there is none
   [[nodiscard]] std::vector<const Keyspace*> keyspaces() const;
   [[nodiscard]] const std::vector<std::string>& protocols() const { return fit_.protocols(); }
@@ -78,7 +82,7 @@ class Node {
   void begin_turn();
   void receive(NodeId from, KeyspaceId group, const Bytes& frame);
   void timer(KeyspaceId group, TimerId id);
-  void persisted(KeyspaceId group, Ticket upto) { groups_.at(group)->persisted(upto); }
+  void persisted(KeyspaceId group, Ticket upto);
   [[nodiscard]] bool turn();  // true if there is more to do at once
   void close();               // whatever waits for a group is told that the node stops
   [[nodiscard]] const std::optional<std::string>& halted() const { return halted_; }  // why it must stop
@@ -86,10 +90,26 @@ class Node {
   // For its links.
   [[nodiscard]] Fit& fit() { return fit_; }
   [[nodiscard]] const Roster& roster() const { return roster_; }
-  void disconnected(NodeId peer) { load_.gone(peer); }
+  void disconnected(NodeId peer);
   void told_removed(NodeId by, const std::vector<KeyspaceId>& from);
 
+  // For its pool. None of these may be called from within a keyspace, or a turn.
+  void seat_by(Seating& seating);  // again whenever the nodes of the pool have changed
+  [[nodiscard]] Seating* seating() const { return seating_; }  // null: it is in no pool
+  [[nodiscard]] Keyspace* find(KeyspaceId id) const;           // a seat, or one of the configuration
+  [[nodiscard]] std::expected<Keyspace*, std::string> add_seat(KeyspaceConfig config);   // a new one
+  void unload(KeyspaceId id);                                                            // its data stays
+  void erase(KeyspaceId id, const std::string& state);                                   // unloads it, too
+  [[nodiscard]] std::set<KeyspaceId> take_spent() { return std::exchange(spent_, {}); }  // see Found
+  void leave(const std::string& how_known);  // the cluster has removed this node
+
   // For its groups.
+  [[nodiscard]] NodeId node_of(NodeId member) const {
+    return seating_ != nullptr ? seating_->node_of(member) : member;
+  }
+  void stir(KeyspaceId seat) { stirred_.push_back(seat); }   // it wants a turn
+  void changed(Keyspace& keyspace);                          // as Seating has it
+  void fail(Keyspace& keyspace, const std::string& reason);  // in a pool it stops alone; else the node halts
   [[nodiscard]] Io& io() { return *io_; }
   [[nodiscard]] Tap& tap() { return *tap_; }
   void send(NodeId to, KeyspaceId group, Bytes frame);
@@ -105,12 +125,14 @@ class Node {
   void keep_key(NodeId member, const std::string& key);
 
  protected:
-  [[nodiscard]] const Keyspaces& all_keyspaces() { return keyspaces_; }
+  [[nodiscard]] const Keyspaces& all_keyspaces() { return all_; }
   void destroy_groups();  // for an heir that owns the Io, which the groups must not outlive
 
  private:
   [[nodiscard]] std::expected<void, std::string> add(KeyspaceConfig config);
   [[nodiscard]] std::expected<void, std::string> add(const GroupConfig& config);
+  [[nodiscard]] Keyspace& make(KeyspaceConfig config, Found::State state, Recovered log);
+  [[nodiscard]] Group* group(KeyspaceId id) const;
   void tend_later();
   void tend();
   void left(KeyspaceId keyspace, const std::string& how_known);
@@ -122,6 +144,12 @@ class Node {
   Found found_;  // from recover() until start()
   std::map<KeyspaceId, std::unique_ptr<Group>> groups_;
   Keyspaces keyspaces_;  // among them
+  // Apart, because there may be thousands: only those that something has happened to get a turn.
+  std::map<KeyspaceId, std::unique_ptr<Keyspace>> seats_;
+  std::vector<KeyspaceId> stirred_;
+  Keyspaces all_;  // of both kinds
+  std::set<KeyspaceId> spent_;
+  Seating* seating_ = nullptr;
   Fit fit_;
   Roster roster_;
   Space space_;

@@ -18,15 +18,19 @@ class Recovery {
   std::expected<Found, std::string> run() {
     Step step = open_log();
     if (!step) return std::unexpected(step.error());
+    if (const auto pool = found_.log.find(keyspace_id(config_->recall.group)); pool != found_.log.end())
+      step = config_->recall_from(pool->second.records);
+    if (!step) return std::unexpected(step.error());
     for (auto& keyspace : config_->keyspaces) {
       const auto kept = found_.log.find(keyspace.group());
       if (kept != found_.log.end()) keyspace.go_on_with(kept->second.records);
     }
     step = check_names();
     for (const auto& keyspace : config_->keyspaces) {
-      if (step) step = check_kind(keyspace);
+      if (step && !keyspace.seat) step = check_kind(keyspace);
     }
     if (step) step = open_states();
+    if (step) step = find_spent();
     if (!step) return std::unexpected(step.error());
     return std::move(found_);
   }
@@ -77,9 +81,13 @@ class Recovery {
   Step check_names() {
     std::vector<std::string> configured;
     configured.reserve(config_->keyspaces.size());
-    for (const auto& keyspace : config_->keyspaces) configured.push_back(keyspace.name);
-    const auto held = store_->states_held();
+    for (const auto& keyspace : config_->keyspaces) {
+      if (!keyspace.seat) configured.push_back(keyspace.name);
+    }
+    auto held = store_->states_held();
     if (!held) return std::unexpected(held.error());
+    std::erase_if(*held,
+                  [this](const auto& state) { return seat_of_state(state) || spent(group_of(state)); });
     const auto missing = without(*held, configured);
     if (missing.empty()) return {};
     if (const auto fresh = without(configured, *held); !fresh.empty()) {
@@ -95,7 +103,7 @@ class Recovery {
   }
 
   Step check_kind(const KeyspaceConfig& keyspace) {
-    const auto model = store_->noted_model(keyspace.name);
+    const auto model = store_->noted_model(keyspace.state());
     if (!model) return std::unexpected(model.error());
     if (differ(*model, keyspace.model_name)) {
       return std::unexpected(fmt::format(
@@ -111,7 +119,25 @@ class Recovery {
     return {};
   }
 
-  // Where a state is lost the log is opened anew, without what it held behind that state.
+  static KeyspaceId group_of(const std::string& state) {
+    const NodeId seat = seat_of_state(state);
+    return seat ? KeyspaceId(seat.value) : keyspace_id(state);
+  }
+  [[nodiscard]] bool spent(KeyspaceId id) const { return config_->spent && config_->spent(id); }
+
+  // A crash may come before all of a group is erased.
+  Step find_spent() {
+    if (!config_->spent) return {};
+    const auto held = store_->states_held();
+    if (!held) return std::unexpected(held.error());
+    for (const auto& state : *held) found_.spent.insert(group_of(state));
+    for (const auto& [id, log] : found_.log) found_.spent.insert(id);
+    std::erase_if(found_.spent, [this](KeyspaceId id) { return !spent(id); });
+    return {};
+  }
+
+  // Where a state is lost the log is opened anew, without what it held behind that state. A seat is not worth
+  // that: it stays closed, and the pool gives its keyspace another.
   Step open_states() {
     for (bool again = false;; again = true) {
       Lost lost;
@@ -119,19 +145,28 @@ class Recovery {
       for (const auto& keyspace : config_->keyspaces) {
         const KeyspaceId id = keyspace.group();
         if (found_.states.contains(id)) continue;
-        auto home = store_->home(keyspace);
         const Recovered& recovered = found_.log[id];
+        if (recovered.records.contains(closed_key)) continue;
+        auto home = store_->home(keyspace);
         auto live = replica::Replica::recover_state(*home, recovered);
         if (live) {
           found_.states[id] = {std::move(home), std::move(*live)};
           continue;
         }
         const std::string what = "keyspace '" + keyspace.name + "': " + live.error().what;
+        if (keyspace.seat) {
+          tap_->say(Tap::Level::error, what);
+          continue;
+        }
         if (!live.error().lost || again) return std::unexpected(what);
         damage += (damage.empty() ? "" : "; ") + what;
         lost[id] = recovered.snapshot ? recovered.snapshot->membership : Membership();
       }
-      if (lost.empty()) return {};
+      if (lost.empty()) {
+        std::erase_if(config_->keyspaces,
+                      [this](const auto& each) { return !found_.states.contains(each.group()); });
+        return {};
+      }
       found_ = {};
       if (auto begun = repair(*config_, *store_, *tap_, damage, lost); !begun) return begun;
       if (auto opened = open_log(); !opened) return opened;

@@ -4,6 +4,7 @@
 #include <expected>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "node/config.h"
@@ -19,6 +20,7 @@ struct Found {
   };
   std::map<KeyspaceId, Recovered> log;
   std::map<KeyspaceId, State> states;
+  std::set<KeyspaceId> spent;  // by Config::spent, and something of them is still there
 };
 
 // Refuses data that does not fit the configuration, and repairs what can be repaired. A keyspace whose
@@ -28,7 +30,7 @@ struct Found {
 // Gives up the log, and the states that are lost, for what the other members have. `lost` has the members of
 // those keyspaces as the log tells them.
 using Lost = std::map<KeyspaceId, Membership>;
-[[nodiscard]] std::expected<void, std::string> repair(const Config& config, Store& store, Tap& tap,
+[[nodiscard]] std::expected<void, std::string> repair(Config& config, Store& store, Tap& tap,
                                                       const std::string& damage, const Lost& lost);
 
 }  // namespace quorate::node

@@ -14,7 +14,7 @@ using Records = std::map<RecordKey, Bytes>;
 std::expected<bool, std::string> holds_state(Store& store, const KeyspaceConfig& keyspace) {
   const auto held = store.states_held();
   if (!held) return std::unexpected(held.error());
-  if (std::ranges::count(*held, keyspace.name) == 0) return false;
+  if (std::ranges::count(*held, keyspace.state()) == 0) return false;
   const auto home = store.home(keyspace);
   const auto live = home->open_live();
   if (!live) return std::unexpected(live.error().what);
@@ -34,13 +34,17 @@ std::expected<std::vector<Write>, std::string> beginning(const Config& config, S
   const auto keyspace = std::ranges::find(config.keyspaces, id, &KeyspaceConfig::group);
   if (keyspace == config.keyspaces.end())
     return std::unexpected("it also holds a keyspace that is not configured, of id " + to_string(id));
+  std::vector<Write> closed{PutRecord{closed_key, Bytes::literal("1")}};
+  if (records.contains(closed_key)) return closed;
+  const NodeId self = keyspace->seat ? keyspace->seat : config.self;
   const auto gone = lost.find(id);
   const auto protocols = keyspace->protocols();
   const auto configured = protocols.front().name;
   auto writes =
       gone == lost.end()
-          ? replica::Replica::rejoin(*store.home(*keyspace), config.self, records, protocols, configured)
-          : replica::Replica::rejoin_without_state(config.self, records, gone->second, protocols, configured);
+          ? replica::Replica::rejoin(*store.home(*keyspace), self, records, protocols, configured)
+          : replica::Replica::rejoin_without_state(self, records, gone->second, protocols, configured);
+  if (!writes && keyspace->expendable) return closed;
   if (!writes) return std::unexpected("keyspace '" + keyspace->name + "': " + writes.error());
   return writes;
 }
@@ -59,6 +63,7 @@ std::expected<Store::Beginnings, std::string> beginnings(const Config& config, S
   }
   Store::Beginnings all;
   for (const auto& [id, records] : kept) {
+    if (config.spent && config.spent(id)) continue;
     auto writes = beginning(config, store, id, records, lost);
     if (!writes) return std::unexpected(writes.error());
     if (!writes->empty()) all[id] = std::move(*writes);
@@ -71,8 +76,8 @@ std::expected<Store::Beginnings, std::string> beginnings(const Config& config, S
 // Other members bring what the log and the lost states held. Until then each protocol abstains from what
 // could harm them. The power may go at any moment: as long as the new log is not in place, the next start
 // finds the old one, and the same states lost.
-std::expected<void, std::string> repair(const Config& config, Store& store, Tap& tap,
-                                        const std::string& damage, const Lost& lost) {
+std::expected<void, std::string> repair(Config& config, Store& store, Tap& tap, const std::string& damage,
+                                        const Lost& lost) {
   const auto refuse = [&damage](const std::string& why) {
     return std::unexpected(damage + ". It can not be repaired from the other members: " + why +
                            ". Restore the file, or remove this member, empty its data directory and let it "
@@ -81,6 +86,9 @@ std::expected<void, std::string> repair(const Config& config, Store& store, Tap&
   if (!config.repair) return refuse("the configuration says repair = \"refuse\"");
   const auto saved = store.salvage_log();
   if (!saved) return refuse(saved.error().what);
+  if (const auto pool = saved->records.find(keyspace_id(config.recall.group)); pool != saved->records.end()) {
+    if (auto recalled = config.recall_from(pool->second); !recalled) return refuse(recalled.error());
+  }
   const auto writes = beginnings(config, store, saved->records, lost);
   if (!writes) return refuse(writes.error());
   for (const auto& keyspace : config.keyspaces) {

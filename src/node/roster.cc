@@ -14,7 +14,7 @@ namespace quorate::node {
 void Roster::link() {
   Io::Addresses peers;
   const auto add = [&](const Member& member) {
-    if (member.id == config_->self) return;
+    if (member.id == config_->self || is_seat(member.id)) return;
     auto& urls = peers[member.id];
     if (auto info = codec::decode<NodeInfo>(member.context)) {
       for (auto& url : info->peer_urls) {
@@ -28,6 +28,15 @@ void Roster::link() {
     for (const auto& member : membership.departing) add(member);
     if (!membership.members.empty()) continue;
     for (const auto& [sponsor, info] : config_->sponsors) add({sponsor, Role::voter, codec::encode(info)});
+  }
+  if (seating_ != nullptr) {
+    std::set<NodeId> quiet;
+    for (auto& [id, urls] : seating_->nodes()) {
+      if (id == config_->self) continue;
+      if (!peers.contains(id)) quiet.insert(id);
+      add({id, Role::voter, codec::encode(NodeInfo{{}, std::move(urls), {}})});
+    }
+    io_->hush(quiet);
   }
   for (auto& [id, urls] : peers) {
     const auto configured = config_->addresses.find(config_->listed_as ? config_->listed_as(id) : id);
@@ -44,6 +53,7 @@ std::vector<net::Known> Roster::members() const {
   for (const auto& [keyspace, membership] : memberships_) {
     if (left_.contains(keyspace)) continue;  // who is a member there is not told to this node any more
     for (const auto& member : membership.members) {
+      if (is_seat(member.id)) continue;
       if (auto info = codec::decode<NodeInfo>(member.context)) known.push_back({member.id, info->peer_urls});
     }
   }
@@ -51,6 +61,7 @@ std::vector<net::Known> Roster::members() const {
 }
 
 bool Roster::has_started(NodeId member) const {
+  if (seating_ != nullptr && !seating_->key_of(member).empty()) return true;
   return std::ranges::any_of(*keyspaces_, [&](const auto& each) {
     const auto membership = memberships_.find(each.first);
     return !left_.contains(each.first) && membership != memberships_.end() &&

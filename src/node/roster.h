@@ -10,6 +10,7 @@
 #include "node/config.h"
 #include "node/io.h"
 #include "node/keyspace.h"
+#include "node/seating.h"
 #include "node/tap.h"
 
 namespace quorate::node {
@@ -20,7 +21,9 @@ class Roster {
       : config_(&config), keyspaces_(&keyspaces), io_(&io), tap_(&tap) {}
 
   void note(KeyspaceId group, const Membership& membership) { memberships_[group] = membership; }
-  void link();  // with all that were noted
+  void forget(KeyspaceId group) { memberships_.erase(group); }
+  void seat_by(const Seating* seating) { seating_ = seating; }
+  void link();  // with all that were noted, and with the nodes of its pool
   [[nodiscard]] const std::map<KeyspaceId, Membership>& memberships() const { return memberships_; }
 
   // For a node that wants to join.
@@ -34,10 +37,13 @@ class Roster {
   [[nodiscard]] bool left(KeyspaceId id, const std::string& how_known);
 
  private:
+  [[nodiscard]] bool is_seat(NodeId member) const { return seating_ != nullptr && seating_->is_seat(member); }
+
   const Config* config_;
   const Keyspaces* keyspaces_;
   Io* io_;
   Tap* tap_;
+  const Seating* seating_ = nullptr;
   std::map<KeyspaceId, Membership> memberships_;
   std::set<KeyspaceId> left_;                           // they removed this node
   std::map<KeyspaceId, std::set<NodeId>> say_removed_;  // members that may lie

@@ -13,13 +13,25 @@ void Space::bound_log() {
   const auto log = io_->log_stats();
   if (log.live_bytes <= config_->log_bytes || log.oldest_keyspace.none()) return;
   const auto holder = keyspaces_->find(log.oldest_keyspace);
+  if (holder != keyspaces_->end() && holder->second->seated()) checkpoint_sleepers();
   if (holder != keyspaces_->end()) return holder->second->checkpoint();
   if (std::exchange(stranger_, log.oldest_keyspace) == log.oldest_keyspace) return;
-  tap_->say(
-      Tap::Level::warning,
-      fmt::format(
-          "the log keeps {} bytes for a keyspace that is not in the configuration (id {}): it can not be cut",
-          log.live_bytes, log.oldest_keyspace.value));
+  const char* which = config_->spent ? "whose replica has stopped, or that is not in the configuration"
+                                     : "that is not in the configuration";
+  tap_->say(Tap::Level::warning,
+            fmt::format("the log keeps {} bytes for a keyspace {} (id {}): it can not be cut", log.live_bytes,
+                        which, log.oldest_keyspace.value));
+}
+
+// Thousands may hold the same old segment, and one at each look would take too long.
+void Space::checkpoint_sleepers() {
+  int left = 64;
+  for (const auto& [id, keyspace] : *keyspaces_) {
+    if (!keyspace->asleep()) continue;
+    if (const auto status = keyspace->status(); status.flushed == status.applied) continue;
+    keyspace->checkpoint();
+    if (--left == 0) return;
+  }
 }
 
 // A disk can fill up between two looks of the clock.

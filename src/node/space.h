@@ -26,6 +26,8 @@ class Space {
   [[nodiscard]] std::uint64_t bytes_on_disk() const;
 
  private:
+  void checkpoint_sleepers();
+
   const Config* config_;
   const Keyspaces* keyspaces_;
   Io* io_;

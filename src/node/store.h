@@ -33,7 +33,7 @@ class Store {
 
   // These look, and open nothing.
   [[nodiscard]] virtual Told<bool> holds_log() = 0;
-  [[nodiscard]] virtual Told<std::vector<std::string>> states_held() = 0;  // names of keyspaces
+  [[nodiscard]] virtual Told<std::vector<std::string>> states_held() = 0;  // as KeyspaceConfig::state()
 
   // As storage::Wal has them. Io::append writes to the log that was opened last.
   struct Log {
@@ -49,6 +49,8 @@ class Store {
   [[nodiscard]] virtual std::unique_ptr<storage::EngineHome> home(const KeyspaceConfig& keyspace) = 0;
   [[nodiscard]] virtual Told<std::string> noted_model(const std::string& keyspace) = 0;  // empty: none
   [[nodiscard]] virtual bool note_model(const std::string& keyspace, const std::string& model) = 0;
+
+  [[nodiscard]] virtual Told<void> erase_state(const std::string& state) = 0;  // which is not open
 
   [[nodiscard]] virtual Told<void> mark_removed() = 0;  // the node never starts from this store again
 };

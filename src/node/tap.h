@@ -27,7 +27,8 @@ class Tap {
 
   // A keyspace is about to be made from this, and from a state that holds the entries up to `applied`.
   virtual void recovered(KeyspaceId /*keyspace*/, const Recovered& /*log*/, Index /*applied*/) {}
-  virtual void opened(Keyspace& /*keyspace*/) {}  // and not started yet
+  virtual void opened(Keyspace& /*keyspace*/) {}   // and not started yet
+  virtual void erased(KeyspaceId /*keyspace*/) {}  // with its log and its state
   virtual void leader_changed(KeyspaceId /*keyspace*/, NodeId /*leader*/, Epoch /*epoch*/) {}
   virtual void membership_changed(KeyspaceId /*keyspace*/, const Membership& /*membership*/) {}
   virtual void generation_changed(KeyspaceId /*keyspace*/) {}

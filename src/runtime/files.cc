@@ -1,6 +1,9 @@
 #include "runtime/files.h"
 
+#include <filesystem>
+
 #include "runtime/holdings.h"
+#include "storage/growing_home.h"
 #include "storage/posix_disk.h"
 #include "storage/rocks_engine.h"
 
@@ -24,6 +27,7 @@ Files::OfLog<Files::Log> Files::open_log() {
   auto opened = storage::Wal::open(*log_disk_, log_config_);
   if (!opened) return std::unexpected(opened.error());
   log_ = std::move(opened->wal);
+  empty_trash();
   return Log{std::move(opened->keyspaces), opened->torn_bytes};
 }
 
@@ -37,7 +41,36 @@ Files::OfLog<void> Files::begin_log_anew(const storage::Wal::Salvage& saved, con
 }
 
 std::unique_ptr<storage::EngineHome> Files::home(const KeyspaceConfig& keyspace) {
-  return std::make_unique<storage::RocksHome>(state_path(keyspace.name), keyspace.storage);
+  if (keyspace.seat)
+    return std::make_unique<storage::GrowingHome>(state_path(keyspace.state()), keyspace.storage);
+  return std::make_unique<storage::RocksHome>(state_path(keyspace.state()), keyspace.storage);
+}
+
+// To unlink large files takes long, so the state is moved aside first.
+Files::Told<void> Files::erase_state(const std::string& state) {
+  const std::string trash = directory_.path() + "/trash";
+  std::error_code error;
+  if (!std::filesystem::exists(state_path(state), error) && !error) return {};
+  std::filesystem::create_directory(trash, error);
+  if (!error) std::filesystem::rename(state_path(state), trash + "/" + state, error);
+  if (error) return std::unexpected(state_path(state) + " can not be erased: " + error.message());
+  empty_trash();
+  return {};
+}
+
+// Each run waits for the one before it.
+void Files::empty_trash() {
+  std::error_code error;
+  std::vector<std::filesystem::path> all;
+  for (std::filesystem::directory_iterator at(directory_.path() + "/trash", error), end; !error && at != end;
+       at.increment(error))
+    all.push_back(at->path());
+  if (all.empty()) return;
+  emptying_ = std::async(std::launch::async, [all = std::move(all), before = std::move(emptying_)]() mutable {
+    before = {};
+    std::error_code ignored;
+    for (const auto& path : all) std::filesystem::remove_all(path, ignored);
+  });
 }
 
 Files::Told<std::string> Files::noted_model(const std::string& keyspace) {

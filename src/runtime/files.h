@@ -1,6 +1,7 @@
-// The Store of a real node: the log's files, and a RocksDB for each keyspace, in its data directory.
+// The Store of a real node: the log's files, and a state for each keyspace, in its data directory.
 #pragma once
 
+#include <future>
 #include <memory>
 #include <string>
 #include <utility>
@@ -36,18 +37,21 @@ class Files final : public node::Store {
   [[nodiscard]] std::unique_ptr<storage::EngineHome> home(const KeyspaceConfig& keyspace) override;
   [[nodiscard]] Told<std::string> noted_model(const std::string& keyspace) override;
   [[nodiscard]] bool note_model(const std::string& keyspace, const std::string& model) override;
+  [[nodiscard]] Told<void> erase_state(const std::string& state) override;
   [[nodiscard]] Told<void> mark_removed() override { return directory_.mark_removed(); }
 
  private:
   [[nodiscard]] std::string state_path(const std::string& keyspace) const {
     return directory_.path() + "/state/" + keyspace;
   }
+  void empty_trash();
 
   DataDirectory directory_;
   std::string log_path_;
   std::unique_ptr<storage::Disk> log_disk_;
   storage::WalConfig log_config_;
   std::unique_ptr<storage::Wal> log_;
+  std::future<void> emptying_;  // of the trash
 };
 
 }  // namespace quorate::runtime

@@ -9,5 +9,7 @@ namespace quorate::runtime {
 using node::Keyspace;
 using node::keyspace_id;
 using node::KeyspaceConfig;
+using node::seat_of_state;
+using node::state_of_seat;
 
 }  // namespace quorate::runtime

@@ -6,6 +6,8 @@
 
 #include <spdlog/spdlog.h>
 
+#include "core/id_text.h"
+
 namespace quorate::runtime {
 
 std::uint64_t random_number() {
@@ -65,8 +67,13 @@ void Links::connection_changed(NodeId peer, bool connected) {
   if (!connected) node_->disconnected(peer);
 }
 
-// Only members of Byzantine keyspaces are held to a key: the others may run release 0.1, which has no keys.
+// Only nodes of a pool and members of Byzantine keyspaces are held to a key: the others may run release 0.1,
+// which has no keys.
 std::optional<std::string> Links::wrong_key(NodeId peer, const std::string& key, bool dialled) {
+  const node::Seating* pool = node_->seating();
+  if (const std::string listed = pool != nullptr ? pool->key_of(peer) : ""; !listed.empty() && listed != key)
+    return "node " + to_hex(peer) +
+           " has not proven the key that the pool has for it: its node.key was replaced";
   const bool bound = std::ranges::any_of(node_->keyspaces(), [&](const Keyspace* each) {
     return each->byzantine() && std::ranges::count(each->counting(), peer) != 0;
   });

@@ -63,7 +63,8 @@ node::Config without_io(NodeConfig& config, std::shared_ptr<const Keyring> keys)
           .reserve_bytes = config.reserve_bytes,
           .tend_interval = std::max<Duration>(config.tend_interval, 1ms),
           .keyspaces = std::move(config.keyspaces),
-          .groups = std::move(groups)};
+          .groups = std::move(groups),
+          .recall = std::move(config.recall)};
 }
 
 }  // namespace
@@ -119,6 +120,8 @@ void Node::flush_states() {
   await_flushes();
   for (const auto& [id, keyspace] : all_keyspaces()) {
     if (!keyspace->settled()) continue;  // in the midst of a command, which the log has
+    // Thousands of small flushes take longer than to replay the log.
+    if (keyspace->seated() && keyspace->engine().bytes_unflushed() < (1U << 20U)) continue;
     if (auto flushed = keyspace->engine().flush(); !flushed) {
       spdlog::warn("keyspace {}: {}; the next start replays the log", keyspace->name(), flushed.error().what);
     }

@@ -58,6 +58,7 @@ struct NodeConfig {
   std::vector<KeyspaceConfig> keyspaces;
   std::vector<ParticipantConfig> participants = {};  // beside the keyspaces
   std::function<NodeId(NodeId)> listed_as = {};      // a member's id in `addresses`, if not its own
+  node::Recall recall = {};                          // of its pool, which is one of the participants
 };
 
 class Files;

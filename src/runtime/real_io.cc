@@ -45,6 +45,20 @@ void RealIo::send(NodeId to, KeyspaceId group, Bytes frame) {
   });
 }
 
+void RealIo::flush(KeyspaceId group, Index /*upto*/, storage::Engine& state, Flushed done) {
+  background_.flush(state, [this, at = flushing_.insert(group), node = node_,
+                            done = std::move(done)](const auto& flushed) mutable {
+    if (*node == nullptr) return;
+    flushing_.erase(at);
+    done(flushed);
+  });
+}
+
+// To drop one keyspace must not wait for the flush of another.
+void RealIo::end_flush(KeyspaceId group) {
+  if (flushing_.contains(group)) background_.await_flushes();
+}
+
 std::optional<storage::Disk::Space> RealIo::space() {
   const auto found = log_disk_->space();
   return found ? std::optional(*found) : std::nullopt;

@@ -4,6 +4,7 @@
 
 #include <expected>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,7 @@ class RealIo final : public node::Io, public node::Tap {
   void send(NodeId to, KeyspaceId group, Bytes frame) override;
   void announce(KeyspaceId channel, const Bytes& word) override { links_.announce(channel, word); }
   void link(const Addresses& peers) override { links_.link(peers); }
+  void hush(const std::set<NodeId>& peers) override { links_.peers().set_quiet(peers); }
   [[nodiscard]] std::string key_of(NodeId member) const override { return links_.key_of(member); }
   void keep_key(NodeId member, const std::string& key) override { links_.keep_key(member, key); }
   void append(KeyspaceId group, Ticket ticket, std::vector<Write> writes) override {
@@ -47,10 +49,8 @@ class RealIo final : public node::Io, public node::Tap {
   [[nodiscard]] std::optional<storage::Disk::Space> space() override;
   void set_timer(KeyspaceId group, TimerId id, Instant at) override { timers_.set({group, id}, at); }
   void cancel_timer(KeyspaceId group, TimerId id) override { timers_.cancel({group, id}); }
-  void flush(KeyspaceId /*group*/, Index /*upto*/, storage::Engine& state, Flushed done) override {
-    background_.flush(state, std::move(done));
-  }
-  void end_flush(KeyspaceId /*group*/) override { background_.await_flushes(); }
+  void flush(KeyspaceId group, Index upto, storage::Engine& state, Flushed done) override;
+  void end_flush(KeyspaceId group) override;
 
   void say(Level level, const std::string& words) override;
 
@@ -63,6 +63,7 @@ class RealIo final : public node::Io, public node::Tap {
   Links links_;
   Timers timers_;
   std::unique_ptr<LogWriter> writer_;
+  std::multiset<KeyspaceId> flushing_;
   Background background_;
 };
 

@@ -12,6 +12,7 @@
 #include "runtime/keyspace.h"
 #include "storage/backup.h"
 #include "storage/crc32c.h"
+#include "storage/growing_home.h"
 #include "storage/posix_disk.h"
 #include "storage/transaction.h"
 #include "storage/wal.h"
@@ -30,6 +31,10 @@ using Step = std::expected<void, std::string>;
 
 Step failed(const std::string& what, const std::error_code& error) {
   return std::unexpected(what + ": " + error.message());
+}
+
+std::string state_of(const RestoreConfig& config) {
+  return config.seat ? node::state_of_seat(config.seat) : config.keyspace;
 }
 
 // Rows go to the engine in batches. The replica's own rows stay behind, but for how far it had come.
@@ -59,7 +64,8 @@ class Filling {
 
 // The state as the new cluster's members all begin with it.
 SnapshotMeta adapt(storage::Engine& engine, const RestoreConfig& config, Index index) {
-  const replica::AppliedPoint point{index, Epoch(1), first_membership(config.identity),
+  const replica::AppliedPoint point{index, Epoch(1),
+                                    config.seat ? config.seats : first_membership(config.identity),
                                     1};  // the replica's other rows go
   std::vector<std::string> old;
   const auto cursor = engine.cursor(storage::Table::system);
@@ -96,8 +102,9 @@ std::expected<Restored, std::string> fill(storage::Engine& engine, const Restore
 
 std::expected<std::pair<SnapshotMeta, Restored>, std::string> make_state(const std::string& path,
                                                                          const RestoreConfig& config) {
-  storage::RocksHome home(path, config.storage);
-  auto engine = home.create_staging();
+  std::unique_ptr<storage::EngineHome> home = std::make_unique<storage::RocksHome>(path, config.storage);
+  if (config.seat) home = std::make_unique<storage::GrowingHome>(path, config.storage);
+  auto engine = home->create_staging();
   if (!engine) return std::unexpected(engine.error().what);
   const auto filled = fill(**engine, config);
   if (!filled) return std::unexpected(filled.error());
@@ -105,7 +112,7 @@ std::expected<std::pair<SnapshotMeta, Restored>, std::string> make_state(const s
   const SnapshotMeta meta = adapt(**engine, config, filled->index);
   if (auto flushed = (*engine)->flush(); !flushed) return std::unexpected(flushed.error().what);
   engine->reset();
-  if (auto live = home.promote_staging(); !live) return std::unexpected(live.error().what);
+  if (auto live = home->promote_staging(); !live) return std::unexpected(live.error().what);
   return std::pair(meta, *filled);
 }
 
@@ -113,6 +120,7 @@ std::expected<std::pair<SnapshotMeta, Restored>, std::string> make_state(const s
 struct Beginning {
   SnapshotMeta state;
   std::vector<Write> writes;
+  NodeId seat{};
 };
 using Beginnings = std::map<std::string, Beginning>;
 
@@ -122,7 +130,7 @@ Beginning beginning_of(const RestoreConfig& config, const SnapshotMeta& state) {
     const replica::GenerationRecord record{{0, std::string(config.runs->name), {}}, {}};
     writes.emplace_back(PutRecord{replica::generation_key, codec::encode(record)});
   }
-  return {state, std::move(writes)};
+  return {state, std::move(writes), config.seat};
 }
 
 // The keyspaces that earlier restores gave the same node, if it never started and lacks the new ones. Else
@@ -143,6 +151,8 @@ std::expected<Beginnings, std::string> restored_before(storage::Disk& disk,
     return std::ranges::count(*held, each.keyspace) != 0;
   };
   const std::string path = node.log_directory.empty() ? node.directory + "/log" : node.log_directory;
+  if (std::ranges::any_of(*held, [](const auto& state) { return !node::seat_of_state(state).none(); }))
+    return Beginnings();  // a pool is restored at once
   if (std::ranges::any_of(keyspaces, is_held) || !holds_log(path).value_or(false)) return Beginnings();
   const auto log_disk = storage::open_directory(path);
   if (!log_disk) return std::unexpected(log_disk.error().what);
@@ -183,7 +193,9 @@ Step make_log(const std::string& path, const RestoreConfig& node, ClusterId clus
   auto log = storage::Wal::open(
       **disk, {.segment_bytes = node.segment_bytes, .cluster = cluster, .node = node.identity.node});
   if (!log) return std::unexpected(log.error().what);
-  for (const auto& [name, its] : all) log->wal->append(keyspace_id(name), its.writes);
+  for (const auto& [name, its] : all)
+    log->wal->append(its.seat ? KeyspaceId(its.seat.value) : keyspace_id(name), its.writes);
+  for (const auto& [group, writes] : node.groups) log->wal->append(group, writes);
   if (auto synced = log->wal->sync(); !synced) return std::unexpected(synced.error().what);
   return {};
 }
@@ -196,7 +208,7 @@ std::expected<Restored, std::string> make(const fs::path& part, std::span<const 
                                           Beginnings all) {
   Restored restored;
   for (const auto& config : keyspaces) {
-    const auto state = make_state((part / "state" / config.keyspace).string(), config);
+    const auto state = make_state((part / "state" / state_of(config)).string(), config);
     if (!state) return std::unexpected(state.error());
     all[config.keyspace] = beginning_of(config, state->first);
     restored = state->second;
@@ -244,7 +256,7 @@ Step put_in_place(storage::Disk& disk, std::span<const RestoreConfig> keyspaces,
   const fs::path directory = keyspaces.front().directory;
   std::vector<fs::path> names;
   if (keyspaces.front().log_directory.empty()) names.emplace_back("log");
-  for (const auto& each : keyspaces) names.push_back(fs::path("state") / each.keyspace);
+  for (const auto& each : keyspaces) names.push_back(fs::path("state") / state_of(each));
   std::error_code error;
   fs::create_directory(directory / "state", error);
   for (const auto& name : names) {

@@ -5,10 +5,12 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "core/descriptor.h"
 #include "models/model.h"
@@ -42,6 +44,10 @@ struct RestoreConfig {
   std::function<std::expected<Restored, std::string>(storage::Engine&)> fill = nullptr;
   // Changes the state before a node begins with it.
   std::function<void(storage::Engine&)> change = nullptr;
+  // Of a keyspace of a pool (node/seating.h): this node's seat, and all first ones.
+  NodeId seat = {};
+  Membership seats = {};
+  std::map<KeyspaceId, std::vector<Write>> groups = {};  // what other groups of the node begin with
 };
 
 // After an error, or a crash, the directory is not taken by a node until a restore has succeeded. Keyspaces
