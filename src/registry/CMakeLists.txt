@@ -1,6 +1,7 @@
 quorate_library(registry SOURCES registry.cc DEPENDS quorate_raft quorate_paxos quorate_slots quorate_multi_paxos quorate_zab
                                                     quorate_pbft quorate_hotstuff)
 target_sources(quorate_registry PRIVATE served.cc)  # an object by itself
+quorate_library(pool_protocols SOURCES pool.cc DEPENDS quorate_registry quorate_gossip)
 # Those that carry no keyspace: no server needs them.
 quorate_library(standalone
   SOURCES standalone.cc purposes.cc

@@ -1,0 +1,235 @@
+#include "cluster/placement.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <tuple>
+
+namespace quorate::cluster {
+namespace {
+
+// Seats that get their data at one node at a time. Balance can wait, so it leaves room for repairs.
+constexpr int most_incoming = 8;
+constexpr int most_incoming_for_balance = 4;
+constexpr std::size_t most_moves = 64;  // of one plan
+
+struct Host {
+  const NodeRow* row = nullptr;
+  std::size_t zone = 0;
+  bool unsure = false;
+  bool dead = false;
+  bool stays = false;  // it keeps its seats, and may get more
+  int load = 0;        // seats, when the moves under way are over
+  int incoming = 0;
+};
+using Hosts = std::vector<Host*>;
+
+int crowd(const Hosts& hosts, const Host& of) {
+  return static_cast<int>(std::ranges::count(hosts, of.zone, &Host::zone));
+}
+
+Host* worst_of(const Hosts& hosts) {
+  return *std::ranges::max_element(hosts, {}, [&](const Host* host) {
+    return std::tuple(host->dead, crowd(hosts, *host), host->load, host->row->number);
+  });
+}
+
+class Placement {
+ public:
+  Placement(const Atlas& atlas, const Health& health) : atlas_(&atlas), active_(atlas.count(Duty::active)) {
+    std::map<std::string_view, std::size_t> zones;
+    for (const auto& [id, row] : atlas.nodes()) {
+      if (row.duty == Duty::removed) continue;
+      hosts_[id] = {.row = &row,
+                    .zone = zones.try_emplace(row.machine.zone, zones.size()).first->second,
+                    .unsure = health.unsure.contains(id),
+                    .dead = health.dead.contains(id),
+                    .stays = row.duty == Duty::active && !health.lost.contains(id)};
+    }
+    zones_ = zones.size();
+    for (const auto& [serial, row] : atlas.keyspaces()) count(row);
+    for (const auto& [serial, row] : atlas.keyspaces()) {
+      Hosts kept = staying(row);
+      while (kept.size() > wanted(row)) --(outgoing_[serial].emplace_back(take_worst(kept)))->load;
+    }
+  }
+
+  std::vector<NodeId> first(std::size_t replicas) {
+    Hosts chosen;
+    std::vector<NodeId> nodes;
+    while (chosen.size() < replicas) {
+      Host* host = best([&](const Host& each) { return std::ranges::count(chosen, &each) == 0; }, chosen);
+      if (host == nullptr) break;
+      chosen.push_back(host);
+      nodes.push_back(host->row->id);
+    }
+    return nodes;
+  }
+
+  std::vector<Move> moves() {
+    std::vector<Move> all;
+    for (const auto step : {&Placement::repair, &Placement::improve}) {
+      for (const auto& [serial, row] : atlas_->keyspaces()) {
+        if (all.size() == most_moves) return all;
+        if (row.pinned || std::ranges::count(all, serial, &Move::serial) != 0) continue;
+        if (const auto move = (this->*step)(row)) all.push_back(*move);
+      }
+    }
+    return all;
+  }
+
+ private:
+  Host* host_of(const Seat& seat) {
+    const auto found = hosts_.find(atlas_->node_of(seat.id));
+    return found == hosts_.end() ? nullptr : &found->second;
+  }
+
+  void count(const KeyspaceRow& row) {
+    for (const Seat& seat : row.seats) {
+      Host* host = host_of(seat);
+      if (host == nullptr || seat.stage > Stage::voting) continue;
+      ++host->load;
+      // One that waits for a quorum, or for an operator, takes no bandwidth.
+      if (seat.stage == Stage::joining && !row.pinned && has_quorum(row)) ++host->incoming;
+    }
+  }
+
+  // The directory has three replicas, and five in a large pool. Two would bear no more than one.
+  [[nodiscard]] std::size_t wanted(const KeyspaceRow& row) const {
+    if (row.serial != directory_serial) return row.spec.replicas;
+    if (active_ == 2 && row.count(Stage::voting) == 1) return 1;
+    return std::max<std::size_t>(row.spec.replicas, active_ >= 10 ? 5 : 3);
+  }
+
+  // A seat that retires may vote until it is gone.
+  bool has_quorum(const KeyspaceRow& row) {
+    std::size_t voters = 0;
+    std::size_t alive = 0;
+    for (const Seat& seat : row.seats) {
+      if (seat.stage != Stage::voting && seat.stage != Stage::retiring) continue;
+      const Host* host = host_of(seat);
+      ++voters;
+      if (host != nullptr && !host->dead) ++alive;
+    }
+    return 2 * alive > voters;
+  }
+
+  Hosts staying(const KeyspaceRow& row) {
+    Hosts kept;
+    for (const Seat& seat : row.seats) {
+      Host* host = host_of(seat);
+      if (host != nullptr && host->stays && seat.stage <= Stage::voting) kept.push_back(host);
+    }
+    return kept;
+  }
+
+  static Host* take_worst(Hosts& hosts) {
+    Host* worst = worst_of(hosts);
+    std::erase(hosts, worst);
+    return worst;
+  }
+
+  template <class Fit>
+  Host* best(Fit fit, const Hosts& beside) {
+    const auto rank = [&](const Host& host) {
+      return std::tuple(host.unsure, crowd(beside, host), host.load, host.row->number);
+    };
+    Host* found = nullptr;
+    for (auto& [id, host] : hosts_) {
+      if (host.stays && (found == nullptr || rank(host) < rank(*found)) && fit(host)) found = &host;
+    }
+    return found;
+  }
+
+  [[nodiscard]] bool is_free(const KeyspaceRow& row, const Host& host) const {
+    return atlas_->seat_at(row, host.row->id) == nullptr;
+  }
+
+  static Move add(const KeyspaceRow& row, Host& host) {
+    ++host.load;
+    ++host.incoming;
+    return {.serial = row.serial, .as_of = row.version, .add_at = host.row->id};
+  }
+  [[nodiscard]] Move retire(const KeyspaceRow& row, const Host& host) const {
+    return {.serial = row.serial, .as_of = row.version, .retire = atlas_->seat_at(row, host.row->id)->id};
+  }
+
+  // What keeps the keyspace at its number of replicas, on nodes that stay.
+  std::optional<Move> repair(const KeyspaceRow& row) {
+    Host* going = nullptr;  // of a voter
+    for (const Seat& seat : row.seats) {
+      Host* host = host_of(seat);
+      if (host == nullptr) continue;
+      if (seat.stage == Stage::joining && (host->dead || !host->stays)) return retire(row, *host);
+      if (seat.stage != Stage::voting || host->stays) continue;
+      const auto urgency = [](const Host& each) { return std::pair(each.dead, each.row->duty); };
+      if (going == nullptr || urgency(*host) > urgency(*going)) going = host;
+    }
+    if (row.count(Stage::joining) != 0 || !has_quorum(row)) return std::nullopt;
+    const Hosts kept = staying(row);
+    Host* spare = kept.size() < wanted(row) ? best([&](const Host& host) { return is_free(row, host); }, kept)
+                                            : nullptr;
+    const bool may_add = spare != nullptr && !spare->unsure && spare->incoming < most_incoming;
+    // A seat can not retire while the others lack a quorum without it. A new one may give them that.
+    if (row.moving()) return may_add ? std::optional(add(row, *spare)) : std::nullopt;
+    // One for one: each voter that is dead or about to go makes the quorum harder to reach.
+    if (going != nullptr && row.count(Stage::voting) > wanted(row)) return retire(row, *going);
+    if (kept.size() > wanted(row)) return retire(row, *outgoing_.at(row.serial).front());
+    if (kept.size() == wanted(row)) return std::nullopt;
+    if (spare != nullptr) return may_add ? std::optional(add(row, *spare)) : std::nullopt;
+    const bool shrinks = going != nullptr && !kept.empty() &&
+                         (going->row->duty == Duty::leaving ||
+                          (going->row->duty == Duty::draining && row.serial == directory_serial));
+    return shrinks ? std::optional(retire(row, *going)) : std::nullopt;
+  }
+
+  // A keyspace of a file stays with the nodes whose files have it, as long as they stay.
+  std::optional<Move> improve(const KeyspaceRow& row) {
+    if (row.from_file || row.moving()) return std::nullopt;
+    Hosts kept = staying(row);
+    const bool settled = kept.size() == wanted(row) && kept.size() == row.count(Stage::voting);
+    if (!settled || std::ranges::any_of(kept, &Host::unsure)) return std::nullopt;
+    for (Host* target : lightest_of_each_zone(row)) {
+      kept.push_back(target);
+      ++target->load;
+      Host* worst = worst_of(kept);
+      const bool spreads = crowd(kept, *worst) > crowd(kept, *target);
+      const bool evens = worst->load > target->load && row.serial != directory_serial;
+      --target->load;
+      kept.pop_back();
+      if (!spreads && !evens) continue;
+      if (target->incoming >= most_incoming_for_balance) return std::nullopt;
+      --worst->load;
+      return add(row, *target);
+    }
+    return std::nullopt;
+  }
+
+  Hosts lightest_of_each_zone(const KeyspaceRow& row) {
+    Hosts lightest(zones_, nullptr);
+    for (auto& [id, host] : hosts_) {
+      Host*& so_far = lightest[host.zone];
+      if (host.stays && !host.unsure && (so_far == nullptr || host.load < so_far->load) && is_free(row, host))
+        so_far = &host;
+    }
+    std::erase(lightest, nullptr);
+    std::ranges::stable_sort(lightest, {}, &Host::load);
+    return lightest;
+  }
+
+  const Atlas* atlas_;
+  std::size_t active_;
+  std::size_t zones_ = 0;
+  std::map<NodeId, Host> hosts_;
+  std::map<Serial, Hosts> outgoing_;  // of keyspaces with too many seats, the worst first
+};
+
+}  // namespace
+
+std::vector<NodeId> place(const Atlas& atlas, std::size_t replicas, const std::set<NodeId>& avoid) {
+  return Placement(atlas, {.unsure = avoid}).first(replicas);
+}
+
+std::vector<Move> plan(const Atlas& atlas, const Health& health) { return Placement(atlas, health).moves(); }
+
+}  // namespace quorate::cluster

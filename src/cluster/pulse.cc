@@ -1,0 +1,112 @@
+#include "cluster/pulse.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/codec.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr auto first_timer = static_cast<std::uint64_t>(Timer::first_of_pulse);
+constexpr std::size_t longest_gossip = 256 * most_nodes;
+constexpr Duration time_to_appear = 10s;  // of a node that was admitted
+
+}  // namespace
+
+void Pulse::follow_atlas() {
+  const Atlas& atlas = site_->atlas;
+  std::erase_if(seen_, [&](const auto& each) { return !atlas.has(each.first); });
+  for (const auto& [id, row] : atlas.nodes()) {
+    if (row.duty == Duty::removed || id == site_->self()) continue;
+    // The gossip takes those that it begins with for alive, and says so if they are not.
+    seen_.try_emplace(id,
+                      Seen{protocol_ ? Standing::suspect : Standing::alive, site_->now(), {}, !protocol_});
+  }
+  if (!protocol_) start();
+}
+
+void Pulse::start() {
+  dissemination::Settings settings{
+      .self = site_->self(),
+      .members = {site_->self()},
+      .round_trip = std::max<Duration>(20ms, site_->atlas.head().heartbeat * 2 / 3),
+      .options = {{"even_traffic", "true"}},
+      .admits = [site = site_](NodeId node) { return site->atlas.has(node); }};
+  for (const auto& [id, seen] : seen_) settings.members.push_back(id);
+  std::ranges::sort(settings.members);
+  protocol_ = site_->config.pulse(settings, {});
+  Env env = site_->node.io().env();
+  protocol_->start(env);
+  step(Ask<dissemination::Request>{
+      dissemination::Publish{Bytes::literal("process"), codec::encode(site_->node.incarnation())}});
+}
+
+void Pulse::receive(NodeId from, const Gossip& gossip) {
+  if (gossip.message.size() <= longest_gossip) step(Receive<Bytes>{from, gossip.message});
+}
+
+void Pulse::timer(TimerId id) { step(TimerFired{TimerId(id.value - first_timer)}); }
+
+void Pulse::step(dissemination::Protocol::In&& input) {
+  if (!protocol_) return;
+  Env env = site_->node.io().env();
+  protocol_->step(env, std::move(input));
+  carry_out();
+}
+
+// Gossip of membership keeps nothing on disk.
+void Pulse::carry_out() {
+  node::Io& io = site_->node.io();
+  for (auto& effect : protocol_->take()) {
+    if (auto* send = std::get_if<Send<Bytes>>(&effect)) {
+      site_->send(send->to, Gossip{std::move(send->message)});
+    } else if (const auto* set = std::get_if<SetTimer>(&effect)) {
+      io.set_timer(site_->id, TimerId(first_timer + set->id.value), set->at);
+    } else if (const auto* cancel = std::get_if<CancelTimer>(&effect)) {
+      io.cancel_timer(site_->id, TimerId(first_timer + cancel->id.value));
+    } else if (const auto* emit = std::get_if<Emit<dissemination::Event>>(&effect)) {
+      if (const auto* state = std::get_if<dissemination::PeerState>(&emit->event)) note(*state);
+    }
+  }
+}
+
+void Pulse::note(const dissemination::PeerState& state) {
+  const auto found = seen_.find(state.node);
+  if (found == seen_.end()) return;
+  Seen& seen = found->second;
+  if (seen.known && seen.standing == state.standing && seen.process == state.state) return;
+  if (state.standing >= Standing::dead && seen.standing < Standing::dead)
+    site_->say(node::Tap::Level::warning, "node " + site_->name_of(state.node) + " is dead");
+  if (state.standing == Standing::alive && seen.standing >= Standing::dead)
+    site_->say(node::Tap::Level::info, "node " + site_->name_of(state.node) + " is alive again");
+  seen = {state.standing, site_->now(), Bytes::copy(state.state.view()), true};
+  changed_(state.node, state.standing);
+}
+
+Pulse::Standing Pulse::standing(NodeId node) const {
+  if (node == site_->self()) return Standing::alive;
+  const auto found = seen_.find(node);
+  if (found == seen_.end()) return Standing::dead;
+  const Seen& seen = found->second;
+  return !seen.known && site_->now() - seen.since > time_to_appear ? Standing::dead : seen.standing;
+}
+
+bool Pulse::heard_alive(NodeId node) const {
+  return node == site_->self() || (alive(node) && !seen_.at(node).process.empty());
+}
+
+Health Pulse::health() const {
+  const Duration patience = site_->config.rebuild_after;
+  Health health;
+  for (const auto& [id, seen] : seen_) {
+    if (alive(id)) continue;
+    health.unsure.insert(id);
+    if (!dead(id)) continue;
+    health.dead.insert(id);
+    if (patience != Duration() && site_->now() - seen.since >= patience) health.lost.insert(id);
+  }
+  return health;
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,53 @@
+// Which nodes of the pool live, by gossip. Each node sends about the same whether they are ten or a thousand.
+// Only progress rests on the pulse: a node that it takes for dead may be alive.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "cluster/placement.h"
+#include "cluster/site.h"
+#include "core/dissemination.h"
+
+namespace quorate::cluster {
+
+class Pulse {
+ public:
+  using Standing = dissemination::Standing;
+  // A node's standing has changed, or it is alive as another process.
+  using Changed = std::function<void(NodeId, Standing)>;
+
+  Pulse(Site& site, Changed changed) : site_(&site), changed_(std::move(changed)) {}
+
+  void follow_atlas();  // the first call starts it
+  void receive(NodeId from, const Gossip& gossip);
+  void timer(TimerId id);  // from Timer::first_of_pulse on
+
+  [[nodiscard]] Standing standing(NodeId node) const;
+  [[nodiscard]] bool alive(NodeId node) const { return standing(node) == Standing::alive; }
+  [[nodiscard]] bool heard_alive(NodeId node) const;  // and not only taken for it since this node's start
+  [[nodiscard]] bool dead(NodeId node) const { return standing(node) >= Standing::dead; }
+  [[nodiscard]] Health health() const;
+
+ private:
+  struct Seen {
+    Standing standing = Standing::suspect;
+    Instant since;
+    Bytes process{};
+    bool known = false;  // to the gossip
+  };
+
+  void start();
+  void step(dissemination::Protocol::In&& input);
+  void carry_out();
+  void note(const dissemination::PeerState& state);
+
+  Site* site_;
+  Changed changed_;
+  std::unique_ptr<dissemination::Protocol> protocol_;
+  std::map<NodeId, Seen> seen_;
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,12 @@
+// The protocols that a pool itself runs on (src/cluster). Every node of every release must have the same.
+#pragma once
+
+#include "core/descriptor.h"
+#include "core/dissemination.h"
+
+namespace quorate::registry {
+
+[[nodiscard]] const Descriptor& for_directory();
+[[nodiscard]] dissemination::Factory for_pulse();
+
+}  // namespace quorate::registry
