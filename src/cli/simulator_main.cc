@@ -13,6 +13,7 @@
 #include "lab/command.h"
 #include "registry/purposes.h"
 #include "registry/standalone.h"
+#include "sim/pool/command.h"
 #include "sim/sim_command.h"
 
 // Read by jemalloc when it starts. A run takes and gives back the same few sizes all the time: what a thread
@@ -61,13 +62,15 @@ int run_simulator(std::vector<std::string> args) {
   if (first == "--standalone") return list_standalone();
   if (first == "--standalone-json") return list_standalone_as_json();
   const bool lab = first == "lab";
-  if (lab) args.erase(args.begin());
+  const bool pool = first == "pool";
+  if (lab || pool) args.erase(args.begin());
   const bool asked = !args.empty() && args.front() == "--describe";
   const auto dress = [&](CLI::App& app) {
     app.formatter(std::make_shared<HelpPage>());
     if (asked) print_description(describe(app));
     return !asked;
   };
+  if (pool) return sim::pool::pool_main(std::move(args), dress);
   return lab ? lab::lab_main(std::move(args), dress) : sim::sim_main(std::move(args), dress);
 }
 

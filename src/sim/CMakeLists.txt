@@ -4,7 +4,7 @@ quorate_library(world
     faults/ambush.cc faults/ambush_hunt.cc faults/damaged_frame.cc faults/disk_faults.cc faults/faults.cc
     faults/lasting_partition.cc faults/lies.cc faults/newer_version.cc
     judges/acceptor_judge.cc judges/certificate_judge.cc judges/checks.cc judges/durable_shadow.cc judges/patience.cc
-    judges/protocol_judge.cc judges/read_judge.cc judges/skeptic.cc
+    judges/log_judge.cc judges/protocol_judge.cc judges/read_judge.cc judges/skeptic.cc
     kernel/faulty_drive.cc kernel/kernel.cc kernel/machine.cc kernel/network.cc kernel/simulated_io.cc
     trace/trace.cc
     workloads/clients.cc workloads/register_model.cc workloads/register_workload.cc
@@ -23,12 +23,20 @@ quorate_library(sim
     theatre/diagram.cc theatre/gossip_theatre.cc theatre/illustrations.cc theatre/log_theatre.cc theatre/scene_host.cc
     theatre/standalone_theatre.cc theatre/story.cc theatre/theatre.cc
     trace/readable.cc trace/trace_reader.cc trace/trace_story.cc
+    workloads/consul_chronicle.cc workloads/consul_sessions.cc workloads/consul_workload.cc
     workloads/etcd_chronicle.cc workloads/etcd_sessions.cc workloads/etcd_transactions.cc workloads/etcd_workload.cc
     workloads/workload_model.cc workloads/znode_chronicle.cc workloads/znode_reads.cc workloads/znode_sessions.cc workloads/znode_workload.cc
-  DEPENDS quorate_world boost_json quorate_crypto quorate_registry quorate_standalone quorate_explore quorate_etcd_model quorate_znode_model quorate_core quorate_storage quorate_net quorate_replica quorate_check fmt::fmt PkgConfig::xxhash CLI11::CLI11)
+  DEPENDS quorate_world boost_json quorate_crypto quorate_registry quorate_standalone quorate_explore quorate_etcd_model quorate_znode_model quorate_consul_model quorate_core quorate_storage quorate_net quorate_replica quorate_check fmt::fmt PkgConfig::xxhash CLI11::CLI11)
+# Runs of a whole pool.
+quorate_library(pool_sim
+  SOURCES pool/clients.cc pool/command.cc pool/harm.cc pool/judge.cc pool/operators.cc pool/resident.cc pool/rest.cc pool/run.cc
+          pool/scene.cc
+  DEPENDS quorate_world quorate_cluster quorate_pool_protocols CLI11::CLI11)
+quorate_test(pool_sim SOURCES pool/run_test.cc DEPENDS quorate_pool_sim)
 # A run is the same on every machine: no fused multiply-add where others round twice.
 target_compile_options(quorate_world PRIVATE -ffp-contract=off)
 target_compile_options(quorate_sim PRIVATE -ffp-contract=off)
+target_compile_options(quorate_pool_sim PRIVATE -ffp-contract=off)
 # The bugs of one protocol are in its folder.
 file(GLOB planted_bugs CONFIGURE_DEPENDS ../agreement/*/planted_bugs_test.cc ../replog/*/planted_bugs_test.cc)
 quorate_test(sim
@@ -48,6 +56,8 @@ if(TARGET sim_test)
                              QUORATE_SCENARIOS="${PROJECT_SOURCE_DIR}/tests/scenarios"
                              QUORATE_TREE="${PROJECT_SOURCE_DIR}")
 endif()
+quorate_test(consul_sim SOURCES workloads/consul_sessions_test.cc DEPENDS quorate_sim)
+quorate_test(log_judge SOURCES judges/log_judge_test.cc DEPENDS quorate_world quorate_registry quorate_standalone)
 quorate_test(arena
   SOURCES
     arena/arena_test.cc

@@ -62,6 +62,7 @@ struct Options {
   // nodes.
   static constexpr std::uint32_t newest_edition = 2;
   std::uint32_t edition = newest_edition;
+  bool verifiable = false;  // keyspaces keep a verifiable log
 
   [[nodiscard]] const Witness& witness() const { return *protocol.witness; }
   [[nodiscard]] check::QuorumRule quorums() const { return {protocol.write_quorum}; }

@@ -163,6 +163,7 @@ std::string reproduce(const Options& options, std::uint64_t seed) {
   }
   if (options.lasting) line += " --lasting";
   if (options.behind) line += " --behind";
+  if (options.verifiable) line += " --verifiable";
   if (options.damaged_majority) line += " --damaged-majority";
   if (options.crash) {
     line += fmt::format(" --crash-at {},{},{},{}", options.crash->operation, options.crash->again,

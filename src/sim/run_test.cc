@@ -283,7 +283,7 @@ TEST(Reproduce, SaysWhatDiffersFromTheUsual) {
 // Seeds that once found a bug, from tests/regressions/sim.txt, and what it was: protocol, seed, and perhaps
 // the options that the head of that file lists.
 void set_option(Options& options, const std::string& word) {
-  if (word == "etcd" || word == "znode") {
+  if (word == "etcd" || word == "znode" || word == "consul") {
     options.model = word;
   } else if (word == "changes") {
     options.changes.assign(registry::all().begin(), registry::all().end());

@@ -1,7 +1,6 @@
 #include "sim/sim_command.h"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <cstdio>
 #include <ctime>
@@ -25,6 +24,7 @@
 #include "sim/faults/crash_points.h"
 #include "sim/run.h"
 #include "sim/scenario.h"
+#include "sim/seeds.h"
 #include "sim/sim_options.h"
 #include "sim/theatre/illustrations.h"
 #include "sim/trace/trace_story.h"
@@ -34,21 +34,11 @@ namespace quorate::sim {
 
 namespace {
 
-std::optional<std::uint64_t> whole_number(std::string_view text) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
-}
-
-// "17" or "1..1000".
 bool parse_range(std::string_view text, Arguments& arguments) {
-  const std::size_t dots = text.find("..");
-  const auto first = whole_number(text.substr(0, dots));
-  const auto last = dots == std::string_view::npos ? first : whole_number(text.substr(dots + 2));
-  if (!first || !last || *first > *last) return false;
-  arguments.first = *first;
-  arguments.last = *last;
+  const auto seeds = parse_seeds(text);
+  if (!seeds) return false;
+  arguments.first = seeds->first;
+  arguments.last = seeds->last;
   return true;
 }
 
@@ -399,12 +389,14 @@ int sim_main(std::vector<std::string> arguments, const Dress& dress) {
   }
   if (!parse_range(a.seeds, a)) return usage("--seeds wants one number or a range, as in 17 or 1..1000");
   const bool whole_nodes = a.changes && registry::find(a.protocol);  // a Byzantine protocol runs either way
+  if (a.options.verifiable && !whole_nodes && registry::find_standalone(a.protocol))
+    return usage("--verifiable needs a keyspace; a Byzantine protocol carries one only with --changes");
   if (const Standalone* alone = registry::find_standalone(a.protocol); alone && !whole_nodes)
     return arena::command(*alone, a);
   if (const auto chosen = choose_protocols(a); !chosen) return usage(chosen.error());
   if (a.options.nodes > 9) return usage("a log has at most nine nodes here: --nodes 9");
   if (!make_workload_model(a.options.model))
-    return usage("no model is called " + a.options.model + "; there are: register, etcd, znode");
+    return usage("no model is called " + a.options.model + "; there are: register, etcd, znode, consul");
   const auto parsed = FaultSet::parse(a.faults);
   if (!parsed) return usage(parsed.error());
   a.options.faults = *parsed;

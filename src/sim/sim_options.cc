@@ -48,7 +48,7 @@ void define_runs(CLI::App& app, Arguments& a) {
   runs.value("--among", a.among, "NAME,...", "with --changes: only these protocols, and the first")
       ->delimiter(',')
       ->needs("--changes");
-  runs.value("--model", a.options.model, "NAME", "the state machine: register, etcd or znode")
+  runs.value("--model", a.options.model, "NAME", "the state machine: register, etcd, znode or consul")
       ->capture_default_str();
   runs.value("--seeds", a.seeds, "A..B", "a range, or one")->capture_default_str();
   runs.number("--nodes", a.options.nodes, 0, 100'000, "initial number of nodes; 0: the seed decides");
@@ -60,6 +60,7 @@ void define_runs(CLI::App& app, Arguments& a) {
   runs.flag("--leases", a.options.lease_reads, "serve all reads under the leader's lease");
   runs.flag("--lasting", a.options.lasting, "each run has a partial partition that lasts");
   runs.flag("--behind", a.options.behind, "each run has a member that was away and catches up under load");
+  runs.flag("--verifiable", a.options.verifiable, "keyspaces keep a verifiable log, and it is judged");
   runs.number("--jobs", a.jobs, 1, 256, "threads");
   runs.number("--failures", a.most_failures, 1, many, "stop after this many failures");
   runs.value("--for", a.seconds, "SECONDS", "stop after this time; 0: no limit")->capture_default_str();

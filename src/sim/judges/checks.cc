@@ -183,6 +183,7 @@ void Checks::first_committed(const Entry& entry) {
   for (const auto& command : batch->commands) {
     if (!admission_.admit(command)) continue;
     if (companion_ != nullptr) companion_->committed(command, entry.index);
+    if (log_judge_ != nullptr) log_judge_->executed(entry.index, command.body);
     const std::uint64_t id = model_->id_of(command.body);
     if (id != 0 && is_signed) ++signed_commands_;
     if (id != 0) take("refused means not done", durability_.committed(id, entry.index));

@@ -25,6 +25,7 @@
 #include "replica/generation.h"
 #include "replica/operations.h"
 #include "sim/judges/admission.h"
+#include "sim/judges/log_judge.h"
 #include "sim/judges/protocol_judge.h"
 #include "sim/judges/snapshot_judge.h"
 #include "sim/kernel/verdict.h"
@@ -42,6 +43,7 @@ class Checks {
   [[nodiscard]] const std::optional<Verdict::Failure>& failure() const { return verdict_.failure(); }
 
   void tell(Companion& companion) { companion_ = &companion; }  // of commands
+  void tell(LogJudge& judge) { log_judge_ = &judge; }           // likewise
   // This node does and says anything: nothing of it is judged, nor believed.
   void distrust(NodeId node) { liars_ |= check::set_of(node); }
   void founded(const Membership& initial);
@@ -147,6 +149,7 @@ class Checks {
 
   const WorkloadModel* model_;
   Companion* companion_ = nullptr;
+  LogJudge* log_judge_ = nullptr;
   Verdict verdict_;
   std::span<const Descriptor> later_;
   std::string_view protocol_;                    // of the last generation

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "storage/wal.h"
+
 namespace quorate::sim {
 
 DurableShadow::Records DurableShadow::records_of(const Logs& logs) {
@@ -66,7 +68,10 @@ std::optional<std::string> DurableShadow::Kept::difference(const Recovered& foun
 }
 
 void DurableShadow::apply(const Submitted& submitted) {
-  for (const Write& write : submitted.writes) kept_[submitted.group].apply(write);
+  for (const Write& write : submitted.writes) {
+    kept_[submitted.group].apply(write);
+    if (storage::ends_group(std::get_if<SnapshotTaken>(&write))) kept_.erase(submitted.group);
+  }
 }
 
 std::optional<std::string> DurableShadow::difference(const Logs& found) const {

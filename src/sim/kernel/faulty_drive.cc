@@ -85,7 +85,7 @@ FaultyDrive::Told<std::vector<std::string>> FaultyDrive::states_held() {
 }
 
 std::unique_ptr<storage::EngineHome> FaultyDrive::home(const node::KeyspaceConfig& keyspace) {
-  return std::make_unique<LentHome>(states_[keyspace.name].home, *machine_);
+  return std::make_unique<LentHome>(states_[keyspace.state()].home, *machine_);
 }
 
 FaultyDrive::Told<std::string> FaultyDrive::noted_model(const std::string& keyspace) {
@@ -96,6 +96,11 @@ FaultyDrive::Told<std::string> FaultyDrive::noted_model(const std::string& keysp
 bool FaultyDrive::note_model(const std::string& keyspace, const std::string& model) {
   states_[keyspace].model = model;
   return true;
+}
+
+FaultyDrive::Told<void> FaultyDrive::erase_state(const std::string& state) {
+  if (!machine_->dead()) states_.erase(state);
+  return {};
 }
 
 Duration FaultyDrive::flush_step(Rng& rng) { return around(rng, settings_.flush_time); }

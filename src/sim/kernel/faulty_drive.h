@@ -62,6 +62,7 @@ class FaultyDrive final : public Drive {
   std::unique_ptr<storage::EngineHome> home(const node::KeyspaceConfig& keyspace) override;
   Told<std::string> noted_model(const std::string& keyspace) override;
   bool note_model(const std::string& keyspace, const std::string& model) override;
+  Told<void> erase_state(const std::string& state) override;
 
  private:
   struct State {

@@ -35,7 +35,8 @@ Machine::Machine(Kernel& kernel, std::uint32_t slot, Rng rng, Clock clock, std::
 Machine::~Machine() = default;
 
 Tenant* Machine::tenant(KeyspaceId group) const {
-  const auto found = tenants_.find(group);
+  auto found = tenants_.find(group);
+  if (found == tenants_.end()) found = tenants_.find(KeyspaceId());
   return found == tenants_.end() ? nullptr : found->second;
 }
 
@@ -221,6 +222,7 @@ void Machine::gather(Duration mean) {
 // What the node tells.
 
 void Machine::say(Level level, const std::string& words) {
+  if (const auto all = tenants_.find(KeyspaceId()); all != tenants_.end()) all->second->say(level, words);
   if (kernel_->trace != nullptr && level == Level::warning)
     Trace::Line(*kernel_->trace, kernel_->now, "warning").field("node", id().value).field("what", words);
 }

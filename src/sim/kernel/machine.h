@@ -29,7 +29,8 @@ class Machine final : private node::Tap {
   ~Machine() override;
 
   void host(KeyspaceId group, Tenant& tenant) { tenants_[group] = &tenant; }
-  [[nodiscard]] Tenant* tenant(KeyspaceId group) const;  // null if it does not host that group
+  void host_all(Tenant& tenant) { tenants_[KeyspaceId()] = &tenant; }  // every group that has no other
+  [[nodiscard]] Tenant* tenant(KeyspaceId group) const;                // null if it does not host that group
   [[nodiscard]] const std::map<KeyspaceId, Tenant*>& tenants() const { return tenants_; }
 
   // Starts a process, or tells why the node refuses. Then the machine is to be stopped.
@@ -88,6 +89,7 @@ class Machine final : private node::Tap {
   void halts(const std::string& reason) override { halt(reason); }
   void recovered(KeyspaceId keyspace, const Recovered& log, Index applied) override;
   void opened(node::Keyspace& keyspace) override;
+  void erased(KeyspaceId keyspace) override { tenant(keyspace)->erased(keyspace); }
   void leader_changed(KeyspaceId keyspace, NodeId leader, Epoch epoch) override;
   void membership_changed(KeyspaceId keyspace, const Membership& membership) override;
   void generation_changed(KeyspaceId keyspace) override;

@@ -16,7 +16,7 @@ void SimulatedIo::cancel_timer(KeyspaceId group, TimerId id) { machine_->alarms(
 // Links.
 
 void SimulatedIo::send(NodeId to, KeyspaceId group, Bytes frame) {
-  if (!machine_->dead()) machine_->tenant(group)->sends(to, std::move(frame));
+  if (!machine_->dead()) machine_->tenant(group)->sends_on(group, to, std::move(frame));
 }
 
 void SimulatedIo::announce(KeyspaceId channel, const Bytes& word) {

@@ -41,6 +41,7 @@ class SoundDrive final : public Drive {
     throw std::logic_error("a keyspace needs a FaultyDrive");
   }
   Told<std::string> noted_model(const std::string& /*keyspace*/) override { return {}; }
+  Told<void> erase_state(const std::string& /*state*/) override { return {}; }
   bool note_model(const std::string& /*keyspace*/, const std::string& /*model*/) override { return false; }
 
  private:

@@ -25,6 +25,7 @@ class Tenant : public node::Tap {
 
   // Frames. The tenant hands its own to the network.
   virtual void sends(NodeId to, Bytes frame) = 0;
+  virtual void sends_on(KeyspaceId /*channel*/, NodeId to, Bytes frame) { sends(to, std::move(frame)); }
   virtual void arrives(const Event& /*frame*/) {}
   virtual void misses(std::uint32_t /*from*/) {}
 

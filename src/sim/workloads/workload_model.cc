@@ -1,5 +1,6 @@
 #include "sim/workloads/workload_model.h"
 
+#include "sim/workloads/consul_workload.h"
 #include "sim/workloads/etcd_workload.h"
 #include "sim/workloads/register_model.h"
 #include "sim/workloads/znode_workload.h"
@@ -10,6 +11,7 @@ std::unique_ptr<WorkloadModel> make_workload_model(std::string_view name) {
   if (name == "register") return make_register_workload();
   if (name == "etcd") return make_etcd_workload();
   if (name == "znode") return make_znode_workload();
+  if (name == "consul") return make_consul_workload();
   return nullptr;
 }
 

@@ -56,13 +56,28 @@ void KeyspaceRun::rest() {
   if (companion) companion->stop();
 }
 
-std::string KeyspaceRun::unrest() const {
+// A member that is gone may be needed to begin the verifiable log, or to endorse its next signers.
+std::string KeyspaceRun::uncertified() {
+  if (!stage.log_judge || std::ranges::any_of(nodes, [](const auto& node) { return node->machine().gone(); }))
+    return {};
+  std::string text;
+  for (Node* node : members()) {
+    if (!stage.log_judge->owes(node->id())) continue;
+    text = fmt::format("node {} has no certificate: {}", node->id().value,
+                       stage.log_judge->why_owed(node->id()));
+    node->keyspace().certify(stage.log_judge->ask(node->id(), node->replica(), true));
+    node->settle();
+  }
+  return text;
+}
+
+std::string KeyspaceRun::unrest() {
   const bool idle = clients->idle() && (!companion || companion->idle());
   const Index committed = stage.checks.last_committed();
   const auto all = members();
   const auto applied = [](Node* node) { return node->up() ? node->replica().applied() : Index(); };
   if (idle && std::ranges::all_of(all, [&](Node* node) { return node->up() && applied(node) == committed; }))
-    return {};
+    return uncertified();
   std::string text = fmt::format("index {} is committed, but", committed.value);
   for (Node* node : all) text += fmt::format(" node {} at {}", node->id().value, applied(node).value);
   return idle ? text : text + "; an operation never ended";

@@ -31,8 +31,9 @@ struct KeyspaceRun {
   // After healing.
   [[nodiscard]] bool served();  // each member is asked for a write and a read; true once all have answered
   void rest();                  // the clients ask for nothing new
-  [[nodiscard]] std::string unrest() const;  // who is behind, in words; empty if nobody is
-  void final_checks(bool level);             // `level`: all members must have everything
+  [[nodiscard]] std::string unrest();       // who is behind, in words; empty if nobody is
+  [[nodiscard]] std::string uncertified();  // asks those that have no certificate of the verifiable log yet
+  void final_checks(bool level);            // `level`: all members must have everything
 
   Options options;
   Stage stage;

@@ -65,6 +65,7 @@ void Node::configure(node::Config& config) {
   keyspace.model_name = stage_->options.model;
   keyspace.settings = stage_->tuning.settings;
   keyspace.replica = stage_->tuning.replica;
+  if (stage_->log_judge) keyspace.replica.verifiable = stage_->log_judge->settings(id());
   keyspace.runs = *std::ranges::find(protocols_, configured_, &Descriptor::name);
   keyspace.may_run = protocols_;
 }
@@ -157,6 +158,10 @@ void Node::turned() {
     const auto sessions = codec::encode(replica::read_sessions(replica().engine()));
     if (dead()) return;
     stage_->checks.applied(id(), applied, replica().model().digest(), sessions);
+    if (auto& judge = stage_->log_judge) {
+      judge->applied(id(), replica());
+      if (judge->asks_now()) keyspace_->certify(judge->ask(id(), replica()));
+    }
   }
   judge_removed();
 }

@@ -10,22 +10,11 @@ void Node::trace_frame(Trace::Line& line, const Bytes& frame) {
     line.field("message", "malformed");
     return;
   }
-  static constexpr const char* names[] = {"protocol",
-                                          "Forward",
-                                          "ForwardRefused",
-                                          "ForwardReconfigure",
-                                          "ForwardTransfer",
-                                          "ForwardAnswer",
-                                          "SnapshotChunk",
-                                          "SnapshotAck",
-                                          "DigestAsk",
-                                          "DigestTold",
-                                          "GenerationBegun",
-                                          "AskRest",
-                                          "Rest",
-                                          "Standing",
-                                          "AskOffer",
-                                          "Offer"};
+  static constexpr const char* names[] = {
+      "protocol",        "Forward",       "ForwardRefused", "ForwardReconfigure", "ForwardTransfer",
+      "ForwardAnswer",   "SnapshotChunk", "SnapshotAck",    "DigestAsk",          "DigestTold",
+      "GenerationBegun", "AskRest",       "Rest",           "Standing",           "AskOffer",
+      "Offer",           "AskSignature",  "SignatureTold"};
   static_assert(std::size(names) == std::variant_size_v<replica::Frame>);
   line.field("frame", names[decoded->index()]);
   if (const auto* inner = std::get_if<replica::ProtocolFrame>(&*decoded)) {

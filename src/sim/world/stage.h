@@ -49,7 +49,10 @@ struct Stage {
         options(opts),
         rng(root),
         model(workload),
-        checks(workload, opts.protocol, opts.changes) {}
+        checks(workload, opts.protocol, opts.changes) {
+    if (!opts.verifiable) return;
+    checks.tell(log_judge.emplace(rng.fork(), !opts.byzantine(), std::bind_front(&Checks::fail, &checks)));
+  }
 
   Kernel& kernel;
   const Moment& now;  // these three are the kernel's
@@ -61,6 +64,7 @@ struct Stage {
   Rng rng;
   const WorkloadModel& model;
   Checks checks;
+  std::optional<LogJudge> log_judge;
   ReadJudge reads;
   Patience patience{*this};
   Tuning tuning;

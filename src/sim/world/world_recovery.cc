@@ -95,7 +95,7 @@ void World::check_progress() {
 // True if the run is over, one way or the other.
 bool World::comes_to_rest() {
   const bool late = stage_.now - quiet_since_ > quiet_bound;
-  for (const auto& run : keyspaces_) {
+  for (auto& run : keyspaces_) {
     const std::string unrest = run.unrest();
     if (unrest.empty()) continue;
     if (late) stands_still("convergence", called(run) + unrest);
