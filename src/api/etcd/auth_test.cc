@@ -13,6 +13,7 @@
 #include "api/proto/health.pb.h"
 #include "api/proto/keyspaces.pb.h"
 #include "api/proto/lock.pb.h"
+#include "api/proto/pool.pb.h"
 #include "api/proto/signed.pb.h"
 #include "models/etcd/signed_batch.h"
 #include "storage/transaction.h"
@@ -344,6 +345,9 @@ std::map<std::string, Asked> everything() {
   ask(election + "Observe", named(election_pb::LeaderRequest()));
   ask("quoratepb.Keyspaces/List", quoratepb::KeyspaceListRequest(), Asked::user);
   ask("quoratepb.Keyspaces/SetProtocol", quoratepb::SetProtocolRequest());
+  ask("quoratepb.Log/Put", secret(pb::PutRequest()));
+  ask("quoratepb.Pool/Survey", quoratepb::PoolSurveyRequest());
+  ask("quoratepb.Pool/Change", quoratepb::PoolChangeRequest());
   ask("quoratepb.Signed/Identify", quoratepb::IdentifyRequest(), Asked::user);
   ask("quoratepb.Signed/SnapshotPart", quoratepb::SnapshotPartRequest());
   ask("quoratepb.Signed/Submit", with(quoratepb::SubmitRequest(), [](auto& r) {

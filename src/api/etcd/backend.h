@@ -13,7 +13,13 @@
 #include "replica/replica.h"
 #include "storage/engine.h"
 
+namespace quorate::http {
+class Exchange;
+}
+
 namespace quorate::api::etcd {
+
+class PoolAdmin;
 
 class Backend {
  public:
@@ -86,8 +92,17 @@ class Backend {
   }
   // What the node has used that release 0.1 does not know, in words; empty if there is nothing.
   [[nodiscard]] virtual std::string unknown_to_release_0_1() const { return {}; }
+  [[nodiscard]] virtual PoolAdmin* pool() { return nullptr; }   // null: its clients do not run one
+  [[nodiscard]] virtual bool managed() const { return false; }  // a pool chooses its members
+  [[nodiscard]] virtual std::string unknown_to_release_0_2() const { return {}; }
   // Further metrics of the node in Prometheus' text form, for /metrics.
   virtual void write_metrics(std::string&) const {}
+  // The verifiable log: a command with a receipt, and what is below /log/. False: the request is not
+  // answered.
+  virtual void prove(Bytes /*command*/, replica::ProveDone done) {
+    done(std::unexpected(replica::Failure::invalid), std::unexpected("there is no verifiable log"));
+  }
+  virtual bool serve_log(http::Exchange& /*exchange*/) { return false; }
 };
 
 }  // namespace quorate::api::etcd

@@ -108,6 +108,13 @@ void ClusterService::list(CallPtr call, const Message& message) {
 // compares whom it is to replace.
 template <class Change>
 void ClusterService::by_the_latest(CallPtr call, Change change) {
+  if (core_.backend().managed()) {
+    return call->finish(
+        {Code::failed_precondition,
+         "the pool chooses the members of this keyspace: use `quorate serve --join`, `quorate node "
+         "remove` or `quorate keyspace set NAME --replicas N`. A keyspace of the configuration can be "
+         "set --pinned"});
+  }
   core_.linearizable(std::move(call),
                      [change = std::move(change)](CallPtr& ready) { change(std::move(ready)); });
 }

@@ -116,8 +116,8 @@ void Core::when_room(CallPtr call, std::move_only_function<void(bool)> go_on) {
 
 void Core::look_for_room() {
   room_timer_.expires_after(std::chrono::milliseconds(50));
-  room_timer_.async_wait([this](const auto& cancelled) {
-    if (cancelled) return;
+  room_timer_.async_wait([this, alive = std::weak_ptr(alive_)](const auto& cancelled) {
+    if (cancelled || alive.expired()) return;
     bool forced = true;
     for (auto& [call, go_on] : std::exchange(without_room_, {})) {
       if (call->open()) std::exchange(forced, false) ? go_on(true) : when_room(call, std::move(go_on));

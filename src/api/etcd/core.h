@@ -141,12 +141,13 @@ class Core {
   };
   Counters counters;
 
- private:
-  // The caller may have lost a right while the call waited. Then the call is answered.
-  [[nodiscard]] bool still_admitted(http::Call& call);
   // Where these give nothing, they have answered the call.
   std::optional<Bytes> command_of(http::Call& call, models::etcd::Op op, Message request);
   std::optional<models::etcd::Result> result_of(http::Call& call, const replica::Outcome<Bytes>& outcome);
+
+ private:
+  // The caller may have lost a right while the call waited. Then the call is answered.
+  [[nodiscard]] bool still_admitted(http::Call& call);
 
   void look_for_room();
 
@@ -158,6 +159,7 @@ class Core {
   std::deque<std::pair<CallPtr, std::move_only_function<void(bool)>>> without_room_;
   boost::asio::steady_timer room_timer_;
   Aside aside_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 
 // The outcome of a command, decoded; a Status where there is none.

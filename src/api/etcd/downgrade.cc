@@ -44,7 +44,11 @@ Status judge_downgrade(Core& core, const DowngradeRequest& request) {
   if (!names(request, "0.2") && !names(request, "0.1") && !names(request, "3.4"))
     return fault::invalid_downgrade_target;
   if (downgrading(core)) return fault::downgrade_in_process;
-  return names(request, "0.2") ? Status() : downgrade_obstacle(core);
+  if (!names(request, "0.2")) return downgrade_obstacle(core);
+  const std::string what = core.backend().unknown_to_release_0_2();
+  if (what.empty()) return {};
+  return {Code::failed_precondition,
+          "quorate: release 0.2 can not take this cluster's data, because it has used " + what};
 }
 
 void confirm_downgrade(Core& core, http::Call& call) {

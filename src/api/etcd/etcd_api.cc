@@ -18,6 +18,7 @@
 #include "api/etcd/metadata.h"
 #include "api/etcd/metrics.h"
 #include "api/etcd/pages.h"
+#include "api/etcd/receipts.h"
 #include "api/etcd/signed.h"
 #include "api/etcd/watch.h"
 #include "api/http/access.h"
@@ -28,7 +29,8 @@ namespace quorate::api::etcd {
 namespace {
 
 http::Stake stake_of_page(std::string_view path) {
-  return path == "/metrics" || path.starts_with("/debug/") ? http::Stake::answer : http::Stake::nothing;
+  const bool tells = path == "/metrics" || path.starts_with("/debug/") || path.starts_with("/log/");
+  return tells ? http::Stake::answer : http::Stake::nothing;
 }
 
 // The list of hosts does not bind the metrics port, as in etcd: monitors ask by IP address.
@@ -101,7 +103,7 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
     if (router_.find(path) != nullptr) {
       return answer_text(exchange, 415, "text/plain", "the content type must be application/grpc\n");
     }
-    if (!pages_.serve(exchange))
+    if (!pages_.serve(exchange) && !core.backend().serve_log(exchange))
       answer_text(exchange, 404, "text/plain; charset=utf-8", "404 page not found\n");
   }
 
@@ -175,6 +177,7 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
     concurrency_.add_to(router);
     auth_.add_to(router);
     signed_.add_to(router);
+    add_receipts(router, core);
     health_.add_to(router);
     return router;
   }

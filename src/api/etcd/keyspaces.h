@@ -1,5 +1,8 @@
-// quoratepb.Keyspaces: what the node carries, and under which protocols.
+// quoratepb.Keyspaces: what the node carries, and under which protocols. And the way to quoratepb.Pool.
 #pragma once
+
+#include <map>
+#include <memory>
 
 #include "api/etcd/core.h"
 #include "api/etcd/router.h"
@@ -14,8 +17,15 @@ class KeyspacesService {
  private:
   void list(http::Call& call);
   void set_protocol(CallPtr call, const Message& message);
+  void survey_pool(CallPtr call, const Message& message);
+  void change_pool(CallPtr call, const Message& message);
+  [[nodiscard]] PoolAdmin* pool_for(http::Call& call);  // null, and the call is answered, if there is none
+  [[nodiscard]] std::uint64_t hold(CallPtr call);
 
   Core& core_;
+  std::map<std::uint64_t, CallPtr> held_;  // they wait for what may outlast this service
+  std::uint64_t last_held_ = 0;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 
 }  // namespace quorate::api::etcd

@@ -26,6 +26,7 @@ class Listener {
   [[nodiscard]] std::expected<void, std::string> listen(const std::string& host, std::uint16_t port);
   void listen(Tcp::acceptor acceptor);  // that somebody else has opened, on the same `io`
   [[nodiscard]] std::uint16_t port() const;
+  [[nodiscard]] bool has_tls() const { return tls_ != nullptr; }
   // Another protocol than HTTP, over the same transports and within the same bounds. `speaker` outlives the
   // listener's connections, and is told before the first of them.
   void speak(Speaker speaker) { hub_.speaker = std::move(speaker); }

@@ -50,9 +50,9 @@ class Relay::Switchboard {
     end(near_, node);
   }
 
-  void offer(std::uint64_t keyspace, http::Listener* listener) {
+  void offer(std::uint64_t keyspace, http::Listener* listener, Demands demands) {
     if (listener != nullptr) {
-      offers_[keyspace] = listener;
+      offers_[keyspace] = {listener, demands};
     } else {
       offers_.erase(keyspace);
     }
@@ -83,7 +83,12 @@ class Relay::Switchboard {
     if (&trunks == &far_) {
       owner.admit = [this](const Open& open, const std::shared_ptr<Tunnel>& tunnel) {
         const auto offered = offers_.find(open.keyspace);
-        return offered != offers_.end() && adopt_far_end(io_, *offered->second, open, tunnel);
+        if (offered == offers_.end()) return false;
+        const auto [listener, demands] = offered->second;
+        const Demands met = !open.secure                                            ? Demands::nothing
+                            : open.subject.empty() && open.certificate_name.empty() ? Demands::tls
+                                                                                    : Demands::certificate;
+        return met >= demands && adopt_far_end(io_, *listener, open, tunnel);
       };
     }
     Trunk& trunk = *(trunks[node] = std::make_shared<Trunk>(io_, name, timing_, std::move(owner)));
@@ -102,7 +107,7 @@ class Relay::Switchboard {
   Trunks near_;
   Trunks far_;
   std::map<NodeId, TrunkName> newest_;
-  std::map<std::uint64_t, http::Listener*> offers_;
+  std::map<std::uint64_t, std::pair<http::Listener*, Demands>> offers_;
 };
 
 Relay::Relay(boost::asio::io_context& io, Send send, std::uint64_t incarnation, Timing timing)
@@ -114,7 +119,9 @@ void Relay::receive(NodeId from, const Bytes& frame) { board_->receive(from, fra
 
 void Relay::disconnected(NodeId node) { board_->disconnected(node); }
 
-void Relay::offer(std::uint64_t keyspace, http::Listener* listener) { board_->offer(keyspace, listener); }
+void Relay::offer(std::uint64_t keyspace, http::Listener* listener, Demands demands) {
+  board_->offer(keyspace, listener, demands);
+}
 
 http::Speaker Relay::speaker(std::uint64_t keyspace, Holders holders) {
   Dial dial = [weak = std::weak_ptr(board_), keyspace](NodeId holder, Open open) {

@@ -48,7 +48,9 @@ class Relay {
 
   // The far end. Null withdraws the offer, which must come before the listener is destroyed. Connections that
   // the listener has already stay.
-  void offer(std::uint64_t keyspace, http::Listener* listener);
+  // The near end may know older settings, so the far end checks again what it can.
+  enum class Demands : std::uint8_t { nothing, tls, certificate };
+  void offer(std::uint64_t keyspace, http::Listener* listener, Demands demands = Demands::nothing);
   // The near end, for Listener::speak.
   [[nodiscard]] http::Speaker speaker(std::uint64_t keyspace, Holders holders);
 

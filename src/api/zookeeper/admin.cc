@@ -358,6 +358,7 @@ void AdminPages::handle(http::Exchange& exchange) {
     return answer_page(exchange, 405, plain, "Method Not Allowed\n");
   if (path == "/metrics")
     return answer_page(exchange, 200, "text/plain; version=0.0.4; charset=utf-8", metrics_page(port_));
+  if (serves_ == Serves::all && port_.backend().serve_log(exchange)) return;
   const std::string& url = port_.settings().tuning.command_url;
   const bool below = path.starts_with(url) && (path.size() == url.size() || path[url.size()] == '/');
   if (!below || serves_ == Serves::metrics) return answer_page(exchange, 404, plain, "Not Found\n");

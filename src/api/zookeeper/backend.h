@@ -14,6 +14,10 @@
 #include "models/znode/znode_model.h"
 #include "replica/operations.h"
 
+namespace quorate::http {
+class Exchange;
+}
+
 namespace quorate::api::zookeeper {
 
 namespace znode = models::znode;
@@ -53,6 +57,7 @@ class Backend {
   [[nodiscard]] virtual NodeFacts facts() const { return {}; }
   [[nodiscard]] virtual Durations flush_times() const { return {}; }  // of the log
   virtual void write_metrics(std::string& /*out*/) const {}  // of the node itself, as Prometheus reads
+  virtual bool serve_log(http::Exchange& /*exchange*/) { return false; }  // below /log/; false: not answered
 };
 
 }  // namespace quorate::api::zookeeper

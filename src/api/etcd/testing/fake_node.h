@@ -46,6 +46,11 @@ class FakeNode final : public Backend {
     if (queue_.empty()) boost::asio::post(*io_, [this] { drain(); });
     queue_.emplace_back(std::move(command), std::move(done));
   }
+  void prove(Bytes command, replica::ProveDone done) override {
+    propose(std::move(command), [done = std::move(done)](replica::Outcome<Bytes> result) mutable {
+      done(std::move(result), std::unexpected("nobody signs"));
+    });
+  }
   void read(replicated_log::ReadMode, replica::ReadDone done) override {
     boost::asio::post(*io_, [this, done = std::move(done)]() mutable {
       if (failure) return done(std::unexpected(*failure));
