@@ -64,6 +64,9 @@ EtcdKeyspace::EtcdKeyspace(const Served& served)
       keyspace_(served.keyspace),
       node_config_(served.node_config),
       config_(served.config),
+      admin_(served.admin),
+      pool_(served.pool),
+      managed_(served.managed),
       limits_(limits_of(config_, served.answer_bytes, served.descriptors)),
       upkeep_(node_.context(), *this,
               {.keyspace = config_.name,
@@ -124,7 +127,7 @@ void EtcdKeyspace::start(std::function<void()> ready) {
 // writes on.
 void EtcdKeyspace::damaged(const std::string& what) {
   spdlog::critical("keyspace {}: the state is damaged: {}", config_.name, what);
-  if (auto alarm = model().diverged(node_.id()))
+  if (auto alarm = model().diverged(keyspace_.self()))
     keyspace_.propose(std::move(*alarm), [](const replica::Outcome<Bytes>&) {});
 }
 
@@ -142,13 +145,15 @@ std::uint64_t EtcdKeyspace::most_state_bytes() const {
 
 std::vector<api::etcd::Backend::Carried> EtcdKeyspace::keyspaces() const {
   std::vector<Carried> all;
-  for (const auto* keyspace : node_.keyspaces())
+  for (const auto* keyspace :
+       keyspace_.seated() ? std::vector<const runtime::Keyspace*>{&keyspace_} : node_.keyspaces())
     all.push_back({keyspace->name(), keyspace->generation(), keyspace->leader(), keyspace->status().applied});
   return all;
 }
 
 std::string EtcdKeyspace::unknown_to_release_0_1() const {
   if (!node_config_.observers.empty()) return "observers";
+  if (node_.seating() != nullptr) return "a pool";
   for (const auto& configured : node_config_.keyspaces) {
     auto& keyspace = *node_.keyspace(configured.name);
     const auto protocol = registry::find(keyspace.generation().protocol);
@@ -157,13 +162,15 @@ std::string EtcdKeyspace::unknown_to_release_0_1() const {
     if (keyspace.generation().number != 0) return "a change of protocol" + where;
     if (protocol && (*protocol)->wrote == nullptr)
       return "the protocol " + keyspace.generation().protocol + where;
-    if (const auto used = keyspace.model().relies_on(); !used.empty()) return used.front() + where;
+    if (const auto used = keyspace.replica().relies_on(); !used.empty()) return used.front() + where;
   }
   return {};
 }
 
 void EtcdKeyspace::set_protocol(const std::string& keyspace, const std::string& protocol, ProtocolSet done) {
-  auto* chosen = node_.keyspace(keyspace);
+  auto* chosen = keyspace == config_.name ? &keyspace_
+                 : keyspace_.seated()     ? nullptr
+                                          : node_.keyspace(keyspace);
   if (chosen == nullptr) return done(std::unexpected("there is no keyspace '" + keyspace + "'"));
   node_.change_protocol(
       *chosen, protocol,
@@ -172,6 +179,6 @@ void EtcdKeyspace::set_protocol(const std::string& keyspace, const std::string& 
       });
 }
 
-void EtcdKeyspace::write_metrics(std::string& out) const { write_node_metrics(out, node_, keyspace_); }
+void EtcdKeyspace::write_metrics(std::string& out) const { write_node_metrics(out, node_, keyspace_, pool_); }
 
 }  // namespace quorate::server

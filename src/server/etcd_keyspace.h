@@ -3,6 +3,7 @@
 
 #include <expected>
 #include <functional>
+#include <list>
 #include <memory>
 #include <string>
 #include <vector>
@@ -13,6 +14,8 @@
 #include "models/etcd/signed_batch.h"
 #include "runtime/node.h"
 #include "server/listeners.h"
+#include "server/proof/pages.h"
+#include "server/proof/settings.h"
 
 namespace quorate::server {
 
@@ -51,13 +54,24 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
   }
   [[nodiscard]] std::uint64_t bytes_on_disk() const override { return node_.bytes_on_disk(); }
   [[nodiscard]] std::string unknown_to_release_0_1() const override;
+  [[nodiscard]] std::string unknown_to_release_0_2() const override {
+    return node_.seating() != nullptr ? "a pool" : verifiable_log_in_use(node_);
+  }
   [[nodiscard]] Head head() const override {
-    return {node_.id(), keyspace_.leader(), keyspace_.epoch(), keyspace_.learner()};
+    return {keyspace_.self(), keyspace_.leader(), keyspace_.epoch(), keyspace_.learner()};
   }
   void defragment(std::function<void(storage::IoResult<void>)> done) override {
     keyspace_.checkpoint();  // what was just deleted is to be given back too
     keyspace_.when_settled([this, done = std::move(done)]() mutable {
-      node_.compact_state(keyspace_.engine(), std::move(done));
+      // It may outlast this keyspace, and what `done` holds must not.
+      const auto waiting = defragmenting_.insert(defragmenting_.end(), std::move(done));
+      node_.compact_state(keyspace_.engine(),
+                          [this, waiting, alive = std::weak_ptr(alive_)](storage::IoResult<void> result) {
+                            if (alive.expired()) return;
+                            const auto tell = std::move(*waiting);
+                            defragmenting_.erase(waiting);
+                            tell(std::move(result));
+                          });
     });
   }
   void damaged(const std::string& what) override;
@@ -74,16 +88,27 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
   }
   [[nodiscard]] std::vector<std::string> protocols() const override { return node_.protocols(); }
   void set_protocol(const std::string& keyspace, const std::string& protocol, ProtocolSet done) override;
+  [[nodiscard]] api::etcd::PoolAdmin* pool() override { return admin_; }
+  [[nodiscard]] bool managed() const override { return managed_(); }
   void write_metrics(std::string& out) const override;
+  void prove(Bytes command, replica::ProveDone done) override {
+    keyspace_.prove(std::move(command), std::move(done));
+  }
+  bool serve_log(http::Exchange& exchange) override { return serve_log_page(keyspace_, exchange); }
 
   runtime::Node& node_;
   runtime::Keyspace& keyspace_;
   const Config& node_config_;
   const Keyspace& config_;
+  api::etcd::PoolAdmin* admin_;
+  const cluster::Pool* pool_;
+  std::function<bool()> managed_;
   const http::Limits limits_;
   api::etcd::Upkeep upkeep_;
   std::unique_ptr<api::etcd::EtcdApi> api_;
   Listeners listeners_;
+  std::list<std::function<void(storage::IoResult<void>)>> defragmenting_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 
 }  // namespace quorate::server

@@ -47,7 +47,8 @@ std::string node_options(const Config& config) {
   for (const auto& url : config.peer_urls) own += (own.empty() ? "" : ",") + url;
   add("--data-dir", config.data);
   if (!config.log_directory.empty()) add("--wal-dir", config.log_directory);
-  add("--name", config.name);
+  const auto listed = config.members.find(config.id);  // --discovery-srv lists members by number
+  add("--name", listed != config.members.end() ? listed->second.name : config.name);
   add("--initial-cluster", members);
   add("--initial-advertise-peer-urls", own);
   add("--initial-cluster-token", config.cluster);

@@ -262,7 +262,9 @@ Identified identify(const Config& config, const runtime::DataDirectory& director
   if (const auto& kept = directory.identity()) {
     auto identity = as_kept(config, *kept);
     if (!identity || kept->removed || holds_anything(config)) return identity;
-    return unless_started_before(config, *std::move(identity), true, dial_tls);
+    Config asking = config;
+    if (asking.members.empty()) asking.members = kept->initial;  // --discovery-srv lists them only once
+    return unless_started_before(asking, *std::move(identity), true, dial_tls);
   }
   if (config.join) return Joining(config, dial_tls).run();
   auto identity = first_identity(config);

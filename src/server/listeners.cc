@@ -8,6 +8,7 @@
 
 #include "net/acceptor.h"
 #include "net/socket_file.h"
+#include "server/pool/door.h"
 #include "tls/self_signed.h"
 
 namespace quorate::server {
@@ -17,7 +18,13 @@ Listeners::Listeners(const Served& served) : served_(served), ready_timer_(serve
 Listeners::~Listeners() {
   *alive_ = false;
   remove_socket_files();
+  leave_door();
   for (auto& listener : all_) listener->close();
+}
+
+void Listeners::leave_door() {
+  if (served_.door == nullptr) return;
+  for (const auto& listener : all_) served_.door->detach(*listener);
 }
 
 // While they are still listened on: after that, a successor may have made its own.
@@ -63,6 +70,14 @@ std::expected<void, std::string> Listeners::listen(const net::Address& address, 
                                                    const char* whom, const http::Limits& limits,
                                                    http::Speaker speaker) {
   const Keyspace& config = served_.config;
+  const bool for_clients = served_.door != nullptr && std::ranges::count(config.listen, address) != 0;
+  if (for_clients && served_.keyspace.seated()) {
+    auto& listener = *all_.emplace_back(
+        std::make_unique<http::Listener>(served_.node.context(), handler, limits, tls_of(address)));
+    if (speaker) listener.speak(std::move(speaker));
+    served_.door->attach(listener, config);
+    return {};
+  }
   const std::string host = address.host == "localhost" ? "127.0.0.1" : address.host;
   auto acceptor = address.path.empty() ? net::open_acceptor(served_.node.context(), host, address.port)
                                        : net::listen_on_file(served_.node.context(), address.path);
@@ -86,6 +101,7 @@ std::expected<void, std::string> Listeners::listen(const net::Address& address, 
                both      ? ", with TLS or without"
                : demands ? ", who must show a certificate"
                          : "");
+  if (for_clients) served_.door->attach(*listener, config);
   all_.push_back(std::move(listener));
   return {};
 }
@@ -101,14 +117,17 @@ void Listeners::await_leader(std::function<void()> ready) {
           return ready();
         }
         ready_timer_.expires_after(std::chrono::milliseconds(100));
-        ready_timer_.async_wait([this, ready = std::move(ready)](boost::system::error_code error) mutable {
-          if (!error) await_leader(std::move(ready));
-        });
+        ready_timer_.async_wait(
+            [this, alive, ready = std::move(ready)](boost::system::error_code error) mutable {
+              if (!error && *alive) await_leader(std::move(ready));
+            });
       });
 }
 
 void Listeners::shutdown(std::function<void()> done) {
   ready_timer_.cancel();
+  *alive_ = false;
+  leave_door();
   remove_socket_files();
   auto left = std::make_shared<std::size_t>(all_.size());
   auto shared_done = std::make_shared<std::function<void()>>(std::move(done));

@@ -37,6 +37,7 @@ class Listeners {
 
  private:
   void remove_socket_files();
+  void leave_door();
   [[nodiscard]] tls::Context* tls_of(const net::Address& address) const;
 
   const Served served_;

@@ -1,10 +1,13 @@
 #include "server/metrics.h"
 
+#include <algorithm>
+#include <array>
 #include <iterator>
 
 #include <fmt/format.h>
 
 #include "api/etcd/metrics.h"
+#include "cluster/pool.h"
 
 namespace quorate::server {
 namespace {
@@ -23,9 +26,35 @@ void write_per_peer(std::string& out, const std::vector<net::Peers::PeerStatus>&
   }
 }
 
+void write_pool_metrics(std::string& out, const cluster::Pool& pool) {
+  const cluster::Atlas& atlas = pool.atlas();
+  std::array<std::size_t, 3> nodes{};
+  for (const auto& [id, row] : atlas.nodes()) {
+    if (row.duty != cluster::Duty::removed)
+      ++nodes[pool.pulse().dead(id) ? 2 : pool.pulse().alive(id) ? 0 : 1];
+  }
+  write_head(out, "quorate_pool_nodes", "gauge", "Nodes of the pool, by what this node believes of them.");
+  for (std::size_t at = 0; const char* state : {"alive", "suspect", "dead"})
+    fmt::format_to(std::back_inserter(out), "quorate_pool_nodes{{state=\"{}\"}} {}\n", state, nodes[at++]);
+
+  std::array<std::size_t, 3> keyspaces{};
+  for (const auto& [serial, row] : atlas.keyspaces()) {
+    const auto lost = std::ranges::count_if(row.seats, [&](const cluster::Seat& seat) {
+      return seat.stage == cluster::Stage::voting && pool.pulse().dead(atlas.node_of(seat.id));
+    });
+    ++keyspaces[row.moving() ? 1 : lost != 0 ? 2 : 0];
+  }
+  write_head(out, "quorate_pool_keyspaces", "gauge", "Keyspaces of the pool, and its directory.");
+  for (std::size_t at = 0; const char* state : {"whole", "moving", "short"}) {
+    fmt::format_to(std::back_inserter(out), "quorate_pool_keyspaces{{state=\"{}\"}} {}\n", state,
+                   keyspaces[at++]);
+  }
+}
+
 }  // namespace
 
-void write_node_metrics(std::string& out, const runtime::Node& node, const runtime::Keyspace& keyspace) {
+void write_node_metrics(std::string& out, const runtime::Node& node, const runtime::Keyspace& keyspace,
+                        const cluster::Pool* pool) {
   using Peer = net::Peers::PeerStatus;
   const char* name = "etcd_disk_wal_fsync_duration_seconds";
   write_head(out, name, "histogram", "Time to write and flush a batch of the log.");
@@ -75,6 +104,7 @@ void write_node_metrics(std::string& out, const runtime::Node& node, const runti
   write_head(out, "quorate_keyspace_info", "gauge", "The keyspace this port serves.");
   fmt::format_to(std::back_inserter(out), "quorate_keyspace_info{{name=\"{}\",protocol=\"{}\"}} 1\n",
                  keyspace.name(), keyspace.protocol_name());
+  if (pool != nullptr && pool->founded()) write_pool_metrics(out, *pool);
 }
 
 }  // namespace quorate::server

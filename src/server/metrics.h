@@ -5,9 +5,11 @@
 #include <string>
 
 #include "runtime/node.h"
+#include "server/service.h"
 
 namespace quorate::server {
 
-void write_node_metrics(std::string& out, const runtime::Node& node, const runtime::Keyspace& keyspace);
+void write_node_metrics(std::string& out, const runtime::Node& node, const runtime::Keyspace& keyspace,
+                        const cluster::Pool* pool);
 
 }  // namespace quorate::server

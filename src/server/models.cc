@@ -4,6 +4,7 @@
 
 #include "models/etcd/etcd_model.h"
 #include "models/znode/znode_model.h"
+#include "server/consul/consul_keyspace.h"
 #include "server/etcd_keyspace.h"
 #include "server/zookeeper/zookeeper_keyspace.h"
 
@@ -26,6 +27,7 @@ constexpr DataModel all_data_models[] = {
     {"zookeeper",
      [](std::uint64_t) -> std::unique_ptr<models::Model> { return models::znode::ZnodeModel::create(); },
      &serve_as<ZookeeperKeyspace>},
+    {"consul", &make_consul_model, &serve_consul, true},
 };
 
 }  // namespace

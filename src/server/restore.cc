@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/etcd/password.h"
+#include "models/consul/backup.h"
 #include "models/etcd/alarms.h"
 #include "models/etcd/audit.h"
 #include "models/etcd/etcd_model.h"
@@ -18,6 +19,8 @@
 #include "runtime/holdings.h"
 #include "server/foreign_data.h"
 #include "server/models.h"
+#include "server/pool/refounding.h"
+#include "server/pool/setup.h"
 #include "server/process/memory_budget.h"
 #include "storage/backup.h"
 #include "storage/crc32c.h"
@@ -55,13 +58,14 @@ std::expected<Store, std::string> open_store(const std::string& path, std::uniqu
 // all of its keys in that table have another length.
 std::expected<const DataModel*, std::string> model_of_rows(const std::string& file) {
   const std::string mark = models::znode::child_key("/", "zookeeper");
-  bool found = false;
+  const char* found = "etcd";
   const auto read =
       storage::read_backup(file, [&](storage::Table table, std::string_view key, std::string_view) {
-        found = found || (table == models::znode::table::children && key == mark);
+        if (table == models::znode::table::children && key == mark) found = "zookeeper";
+        if (models::consul::is_mark(table, key)) found = "consul";
       });
   if (!read) return std::unexpected(read.error());
-  return find_data_model(found ? "zookeeper" : "etcd");
+  return find_data_model(found);
 }
 
 std::expected<const DataModel*, std::string> if_fitting(const DataModel* model, const Keyspace& keyspace,
@@ -81,6 +85,7 @@ std::expected<BackupStatus, std::string> first_format_status(const std::string& 
   auto engine = home.open_live();
   if (!engine) return std::unexpected(engine.error().what);
   std::uint32_t hash = 0;
+  std::uint64_t entries = 0;
   const auto kind = model_of_rows(file);
   if (!kind) return std::unexpected(kind.error());
   const auto model = (*kind)->make(MemoryBudget().answers);
@@ -91,6 +96,7 @@ std::expected<BackupStatus, std::string> first_format_status(const std::string& 
         hash = storage::crc32c(key, hash);
         hash = storage::crc32c(value, hash);
         inspection.row(table, key, value);
+        if (models::consul::is_entry(table)) ++entries;
         if (table == models::etcd::table::meta) (*engine)->put(table, key, Bytes::copy(value));
       });
   if (!read) return std::unexpected(read.error());
@@ -99,6 +105,9 @@ std::expected<BackupStatus, std::string> first_format_status(const std::string& 
     store->open(**engine);
     status.revision = store->revision();
     status.keys = store->statistics().keys;
+  } else if ((*kind)->name == std::string_view("consul")) {
+    status.revision = static_cast<std::int64_t>(models::consul::index_in(**engine));
+    status.keys = entries;
   } else {
     const auto tree = models::znode::load_state(**engine);
     status.revision = tree.zxid;
@@ -167,7 +176,8 @@ std::string unrestored(const Config& config) {
   if (!held) return held.error();
   // The node itself tells of data under a name that is not configured.
   for (const auto& name : *held) {
-    if (std::ranges::count(config.keyspaces, name, &Keyspace::name) == 0) return {};
+    if (!runtime::seat_of_state(name) && std::ranges::count(config.keyspaces, name, &Keyspace::name) == 0)
+      return {};
   }
   std::string words;
   for (const auto& keyspace : config.keyspaces) {
@@ -211,18 +221,22 @@ runtime::Identity first_identity(const Config& config) {
   return identity;
 }
 
-std::expected<runtime::Restored, std::string> restore_node(const Config& config, const std::string& backup,
-                                                           const RestoreOptions& options) {
-  if (config.join)
-    return std::unexpected("a node that joins gets the state from its cluster; restore the first members");
-  const auto chosen = choose(config, options.keyspace);
-  if (!chosen) return std::unexpected(chosen.error());
+namespace {
+
+constexpr const char* joins_instead =
+    "a node that joins gets the state from its cluster; restore the first members";
+
+// The file is opened again when its turn comes: there may be thousands.
+std::expected<runtime::RestoreConfig, std::string> plan_restore(const Config& config,
+                                                                const Keyspace& keyspace,
+                                                                const std::string& backup,
+                                                                const RestoreOptions& options) {
   auto file = open_snapshot(backup);
   if (!file) return std::unexpected(file.error());
   auto model = *file ? find_data_model("etcd") : model_of_rows(backup);
-  if (model) model = if_fitting(*model, **chosen, options);
+  if (model) model = if_fitting(*model, keyspace, options);
   if (!model) return std::unexpected(model.error());
-  const auto protocol = registry::find((*chosen)->protocol);
+  const auto protocol = registry::find(keyspace.protocol);
   if (!protocol) return std::unexpected(protocol.error());
   runtime::RestoreConfig how;
   how.id_by_state = true;
@@ -230,12 +244,12 @@ std::expected<runtime::Restored, std::string> restore_node(const Config& config,
   how.directory = config.data;
   how.log_directory = config.log_directory;
   how.identity = first_identity(config);
-  how.keyspace = (*chosen)->name;
+  how.keyspace = keyspace.name;
   how.runs = **protocol;
   how.model = [make = (*model)->make] { return make(MemoryBudget().answers); };
   if (options.incomplete) how.salvage = models::etcd::salvage;
-  if ((*chosen)->model == "etcd") {
-    how.change = [&options](storage::Engine& engine) {
+  if (keyspace.model == "etcd") {
+    how.change = [options](storage::Engine& engine) {
       if (options.passed_revisions > 0)
         models::etcd::exchange::pass_revisions(engine, options.passed_revisions);
       if (!options.warn) return;
@@ -243,15 +257,60 @@ std::expected<runtime::Restored, std::string> restore_node(const Config& config,
     };
   }
   how.segment_bytes = config.segment_bytes;
-  if (!*file) return runtime::restore(how);
-  auto store = open_store(backup, std::move(*file));
-  if (!store) return std::unexpected(store.error());
-  how.fill = [&](storage::Engine& engine) -> std::expected<runtime::Restored, std::string> {
+  if (!*file) return how;
+  how.fill = [backup](storage::Engine& engine) -> std::expected<runtime::Restored, std::string> {
+    auto again = storage::open_to_read(backup);
+    if (!again) return std::unexpected(again.error().what);
+    auto store = open_store(backup, std::move(*again));
+    if (!store) return std::unexpected(store.error());
     const auto taken = models::etcd::exchange::take_store(store->reader, engine);
     if (!taken) return std::unexpected(backup + ": " + taken.error());
     return runtime::Restored{std::max(taken->applied, Index(1)), taken->pairs};
   };
-  return runtime::restore(how);
+  return how;
+}
+
+}  // namespace
+
+std::expected<runtime::Restored, std::string> restore_node(const Config& config, const std::string& backup,
+                                                           const RestoreOptions& options) {
+  if (config.join) return std::unexpected(joins_instead);
+  const auto chosen = choose(config, options.keyspace);
+  if (!chosen) return std::unexpected(chosen.error());
+  const auto how = plan_restore(config, **chosen, backup, options);
+  if (!how) return std::unexpected(how.error());
+  return runtime::restore(*how);
+}
+
+std::expected<runtime::Restored, std::string> restore_all(const Config& config,
+                                                          const std::vector<SavedKeyspace>& saved,
+                                                          const RestoreOptions& options) {
+  if (config.join) return std::unexpected(joins_instead);
+  std::vector<runtime::RestoreConfig> all;
+  std::vector<cluster::Spec> pooled;
+  for (const bool from_file : {true, false}) {
+    for (const SavedKeyspace& each : saved) {
+      if (each.from_file != from_file) continue;
+      const std::string it = "keyspace '" + each.spec.name + "': ";
+      if ((std::ranges::count(config.keyspaces, each.spec.name, &Keyspace::name) != 0) != from_file) {
+        return std::unexpected(
+            it + (from_file ? "the backup has it from a configuration, so " + config.source + " must have it"
+                            : "it was created at run time, so " + config.source + " must not have it"));
+      }
+      const auto keyspace = keyspace_of(each.spec, config);
+      if (!keyspace) return std::unexpected(it + keyspace.error());
+      RestoreOptions its = options;
+      if (keyspace->model != "etcd") its.passed_revisions = 0;
+      auto how = plan_restore(config, *keyspace, each.file, its);
+      if (!how) return std::unexpected(it + how.error());
+      all.push_back(*std::move(how));
+      if (!from_file) pooled.push_back(each.spec);
+    }
+  }
+  if (all.empty()) return std::unexpected("the backup has no keyspace");
+  if (config.zoo_cfg && !pooled.empty()) return std::unexpected("the servers of a zoo.cfg can be in no pool");
+  refound_pool(config, pooled, all);
+  return runtime::restore_keyspaces(all);
 }
 
 }  // namespace quorate::server

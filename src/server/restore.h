@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "cluster/atlas.h"
+#include "cluster/names.h"
 #include "runtime/identity.h"
 #include "runtime/restore.h"
 #include "server/config/config.h"
@@ -42,6 +44,16 @@ struct RestoreOptions {
 [[nodiscard]] std::expected<runtime::Restored, std::string> restore_node(const Config& config,
                                                                          const std::string& backup,
                                                                          const RestoreOptions& options);
+
+struct SavedKeyspace {
+  cluster::Spec spec;
+  bool from_file = false;
+  std::string file;
+};
+// The same from a snapshot of each keyspace. Those that were created at run time become a new pool.
+[[nodiscard]] std::expected<runtime::Restored, std::string> restore_all(
+    const Config& config, const std::vector<SavedKeyspace>& saved, const RestoreOptions& options);
+[[nodiscard]] inline bool is_keyspace_name(const std::string& name) { return cluster::is_plain_name(name); }
 
 // For a restored node that has not started yet: which keyspaces have no data, and what to do. Empty if all
 // have.

@@ -4,25 +4,25 @@
 #include <csignal>
 #include <thread>
 
-#include <boost/asio/signal_set.hpp>
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
-#include "registry/options.h"
-#include "registry/registry.h"
 #include "runtime/node.h"
 #include "server/config/any_port.h"
-#include "server/config/client_limits.h"
 #include "server/config/reachable.h"
 #include "server/config/tolerance.h"
 #include "server/foreign_data.h"
 #include "server/identify.h"
-#include "server/models.h"
-#include "server/process/descriptors.h"
-#include "server/process/memory_budget.h"
+#include "server/pool/joining.h"
+#include "server/pool/porter.h"
+#include "server/pool/setup.h"
 #include "server/process/notify.h"
 #include "server/process/start_code.h"
+#include "server/proof/settings.h"
+#include "server/replicas.h"
 #include "server/restore.h"
+#include "server/services.h"
+#include "server/shutdown.h"
 #include "server/zookeeper/zoo_joining.h"
 #include "server/zookeeper/zoo_members.h"
 #include "tls/context.h"
@@ -64,67 +64,7 @@ std::expected<net::PeersConfig, std::string> links_config(const Config& config) 
   return links;
 }
 
-std::expected<runtime::KeyspaceConfig, std::string> keyspace_config(const Keyspace& keyspace,
-                                                                    const MemoryBudget& budget,
-                                                                    int open_files) {
-  auto protocol = registry::find(keyspace.protocol);
-  if (!protocol) return std::unexpected("keyspace '" + keyspace.name + "': " + protocol.error());
-  auto runs = registry::with_options(**protocol, keyspace.options);
-  if (!runs) return std::unexpected("keyspace '" + keyspace.name + "': " + runs.error());
-  const auto model = find_data_model(keyspace.model);
-  if (!model) return std::unexpected("keyspace '" + keyspace.name + "': " + model.error());
-  runtime::KeyspaceConfig out;
-  out.name = keyspace.name;
-  out.may_run = registry::served();
-  out.runs = *std::move(runs);
-  out.at_first = keyspace.protocol_at_first;
-  out.model = [make = (*model)->make, most = budget.answers] { return make(most); };
-  out.model_name = (*model)->name;
-  out.settings.heartbeat = keyspace.heartbeat;
-  out.settings.election_timeout = keyspace.election_timeout;
-  out.replica.flush_after_entries = keyspace.flush_after_entries;
-  out.replica.strict_reconfiguration = keyspace.strict_reconfiguration;
-  out.replica.answer_timeout =
-      std::clamp<Duration>(4 * keyspace.heartbeat, 1s, out.replica.request_timeout / 2);
-  out.settings.keep_bytes = budget.kept_log;
-  out.replica.flush_after_bytes = budget.unflushed;
-  // The API makes clients wait before these two refuse them.
-  // Requests up to 1 KiB never wait, so there must be room for one of each call.
-  const std::size_t calls = client_limits(keyspace.limits, budget.answers).port.max_calls;
-  const std::size_t small = keyspace.model == "etcd" ? (calls << 10U) + budget.requests / 4 : 0;
-  out.replica.max_pending_bytes = std::max({budget.requests, 2 * keyspace.max_request_bytes, small});
-  out.replica.max_pending += calls;
-  out.storage.open_files = open_files;
-  out.storage.cache_bytes = keyspace.cache_bytes != 0 ? keyspace.cache_bytes : budget.cache;
-  return out;
-}
-
-MemoryBudget budget_of(const Config& config) {
-  const std::uint64_t memory = config.memory_bytes != 0 ? config.memory_bytes : group_limit();
-  if (memory != 0) spdlog::info("memory: {} MiB to manage with", memory >> 20U);
-  auto budget = budget_for(memory, config.keyspaces.size());
-  const auto installed = static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE));
-  budget.cache = std::min(budget.cache, budget_for(installed, config.keyspaces.size()).cache);
-  return budget;
-}
-
-DescriptorShares descriptors_of(const Config& config) {
-  constexpr std::uint64_t few = 1024;
-  const std::uint64_t limit = raise_descriptor_limit();
-  const auto shares = share_descriptors(limit, config.keyspaces.size());
-  if (limit >= few) {
-    spdlog::info("file descriptors: up to {}, of which clients get {}", limit, shares.clients);
-  } else {
-    spdlog::warn(
-        "file descriptors: this process may open only {}, of which clients get {}; allow more open files "
-        "(ulimit -n, LimitNOFILE=)",
-        limit, shares.clients);
-  }
-  return shares;
-}
-
-std::expected<runtime::NodeConfig, std::string> node_config(const Config& config, const MemoryBudget& budget,
-                                                            const DescriptorShares& descriptors,
+std::expected<runtime::NodeConfig, std::string> node_config(const Config& config, const Shares& shares,
                                                             runtime::Identity identity) {
   runtime::NodeConfig out;
   out.identity = std::move(identity);
@@ -139,93 +79,15 @@ std::expected<runtime::NodeConfig, std::string> node_config(const Config& config
   out.log_directory = config.log_directory;
   out.repair = config.repair;
   for (const auto& keyspace : config.keyspaces) {
-    auto one = keyspace_config(keyspace, budget, descriptors.state);
+    auto one = replica_config(keyspace, shares);
     if (!one) return std::unexpected(one.error());
+    auto verifiable = verifiable_settings(config, keyspace);
+    if (!verifiable) return std::unexpected(verifiable.error());
+    one->replica.verifiable = *std::move(verifiable);
     out.keyspaces.push_back(std::move(*one));
   }
   return out;
 }
-
-// Ends in order: leadership is handed over, clients' requests end, the node stops. Each step is bounded.
-class Shutdown {
- public:
-  Shutdown(runtime::Node& node, std::vector<std::unique_ptr<Service>>& keyspaces)
-      : node_(node),
-        keyspaces_(keyspaces),
-        signals_(node.context(), SIGINT, SIGTERM),
-        limit_(node.context()) {}
-
-  // The cluster removed this member. It stays for a moment: whoever asked for that at this node waits for the
-  // answer, and the others may yet ask it for what they lack.
-  void leave() {
-    if (begun_) return;
-    limit_.expires_after(std::chrono::seconds(1));
-    limit_.async_wait([this](boost::system::error_code error) {
-      if (!error && !std::exchange(begun_, true)) hand_over();
-    });
-  }
-
-  void await_signal() {
-    signals_.async_wait([this](boost::system::error_code error, int signal) {
-      if (error) return;
-      if (std::exchange(signalled_, true)) {
-        spdlog::warn("second signal: ending at once");
-        _exit(exit_failed);
-      }
-      spdlog::info("{}: stopping", signal == SIGINT ? "SIGINT" : "SIGTERM");
-      notify_service_manager("STOPPING=1");
-      await_signal();
-      if (!std::exchange(begun_, true)) hand_over();
-    });
-  }
-  [[nodiscard]] bool signalled() const { return signalled_; }
-
- private:
-  void hand_over() {
-    for (auto& keyspace : keyspaces_) {
-      const auto status = keyspace->keyspace().status();
-      const NodeId heir =
-          status.is_leader && !keyspace->keyspace().byzantine() ? find_heir(status.membership) : NodeId();
-      if (heir.none()) continue;
-      ++waiting_;
-      spdlog::info("keyspace {}: handing leadership to node {:x}", keyspace->keyspace().name(), heir.value);
-      keyspace->keyspace().transfer(heir, [this](const replica::Outcome<Bytes>&) {
-        if (--waiting_ == 0) close_listeners();
-      });
-    }
-    if (waiting_ == 0) return close_listeners();
-    limit_.expires_after(std::chrono::milliseconds(500));
-    limit_.async_wait([this](boost::system::error_code error) {
-      if (!error) close_listeners();
-    });
-  }
-  [[nodiscard]] NodeId find_heir(const Membership& membership) const {
-    for (const auto& peer : node_.peers()) {
-      if (peer.connected && membership.votes(peer.id)) return peer.id;
-    }
-    return {};
-  }
-  void close_listeners() {
-    if (std::exchange(closing_, true)) return;
-    limit_.cancel();
-    open_ = keyspaces_.size();
-    for (auto& keyspace : keyspaces_) {
-      keyspace->shutdown([this] {
-        if (--open_ == 0) node_.stop();
-      });
-    }
-  }
-
-  runtime::Node& node_;
-  std::vector<std::unique_ptr<Service>>& keyspaces_;
-  boost::asio::signal_set signals_;
-  boost::asio::steady_timer limit_;
-  bool signalled_ = false;
-  bool begun_ = false;
-  bool closing_ = false;
-  int waiting_ = 0;
-  std::size_t open_ = 0;
-};
 
 // Warns of a keyspace that bears fewer faults than its operator may think: at the start, and after a change
 // of its protocol or its members.
@@ -237,7 +99,7 @@ class ToleranceWatch {
   void look() {
     for (const auto* keyspace : node_.keyspaces()) {
       const Tolerance now{keyspace->byzantine(), keyspace->status().membership.voters().size()};
-      const auto [last, first] = last_.try_emplace(keyspace, now);
+      const auto [last, first] = last_.try_emplace(keyspace->id(), now);
       if (!first && last->second == now) continue;
       if (const auto warning = tolerance_warning(std::exchange(last->second, now), now); !warning.empty())
         spdlog::warn("keyspace {} runs {}: {}", keyspace->name(), keyspace->protocol_name(), warning);
@@ -250,7 +112,7 @@ class ToleranceWatch {
 
   runtime::Node& node_;
   boost::asio::steady_timer timer_;
-  std::map<const runtime::Keyspace*, Tolerance> last_;
+  std::map<KeyspaceId, Tolerance> last_;
 };
 
 // Whether the node would serve the data that its operator means it to serve.
@@ -266,6 +128,24 @@ std::expected<void, std::string> check_data(const Config& config, const runtime:
   return {};
 }
 
+// A keyspace that is new in the file begins with the cluster's first members. One of them that was removed
+// would count in its quorum, and could never take part.
+std::expected<void, std::string> check_new_keyspaces(runtime::Node& node, const Config& config) {
+  for (const runtime::Keyspace* fresh : node.keyspaces()) {
+    if (!fresh->untouched()) continue;
+    for (const NodeId member : fresh->status().membership.voters()) {
+      const auto has_removed = [&](const runtime::Keyspace* other) { return other->once_removed(member); };
+      if (fresh->once_removed(member) || std::ranges::none_of(node.keyspaces(), has_removed)) continue;
+      return std::unexpected(
+          fmt::format("the keyspace '{0}' is new in {1}, and would begin with the first members. Of those, "
+                      "node {2:x} was removed. "
+                      "Take the keyspace out of the file, and run `quorate keyspace create {0} --port PORT`",
+                      fresh->name(), config.source, member.value));
+    }
+  }
+  return {};
+}
+
 // Of a node that gave up. Its disk or its state is not to be trusted, and closing the engine would write to
 // it once more (RocksDB aborts when that fails).
 [[noreturn]] void end_at_once(const std::string& why) {
@@ -274,30 +154,49 @@ std::expected<void, std::string> check_data(const Config& config, const runtime:
   _exit(exit_failed);
 }
 
-// Nothing if a signal ends the wait for it.
-std::expected<std::optional<runtime::Identity>, std::string> find_identity(const Config& config,
-                                                                           runtime::DataDirectory& directory,
-                                                                           const net::PeersConfig& links) {
-  if (config.zoo_cfg) return join_ensemble(config, directory, links);
-  return identify(config, directory, links.dial_tls);
+struct Admitted {
+  std::optional<runtime::Identity> identity;  // none if a signal ends the wait for it
+  std::optional<cluster::Delta> seed{};       // of a node that joins a pool
+};
+
+std::expected<Admitted, std::string> find_identity(Config& config, runtime::DataDirectory& directory,
+                                                   const net::PeersConfig& links) {
+  if (!config.pool.seeds.empty()) {
+    auto joined = join_pool(config, directory, links.dial_tls);
+    if (!joined) return std::unexpected(joined.error());
+    return Admitted{std::move(joined->identity), std::move(joined->seed)};
+  }
+  auto identity =
+      config.zoo_cfg ? join_ensemble(config, directory, links) : identify(config, directory, links.dial_tls);
+  if (!identity) return std::unexpected(identity.error());
+  return Admitted{*std::move(identity)};
 }
 
-std::expected<Exit, std::string> run_checked(const Config& config) {
-  if (const auto foreign = foreign_data(config); !foreign.empty() && !runtime::has_identity(config.data))
+std::expected<Exit, std::string> run_checked(Config& config) {
+  const bool joins = !config.pool.seeds.empty();
+  if (const auto foreign = joins ? "" : foreign_data(config);
+      !foreign.empty() && !runtime::has_identity(config.data))
     return std::unexpected(foreign);
   auto directory = runtime::DataDirectory::open(config.data);
   if (!directory) return std::unexpected(directory.error());
-  if (auto meant = check_data(config, *directory); !meant) return std::unexpected(meant.error());
+  if (auto meant = joins ? std::expected<void, std::string>() : check_data(config, *directory); !meant)
+    return std::unexpected(meant.error());
+  if (auto kept = check_pooled_log(config); !kept) return std::unexpected(kept.error());
   const auto links = links_config(config);
   if (!links) return std::unexpected(links.error());
-  auto identity = find_identity(config, *directory, *links);
-  if (!identity) return std::unexpected(identity.error());
-  if (!*identity) return exit_ok;
-  const auto budget = budget_of(config);
-  const auto descriptors = descriptors_of(config);
-  auto of_node = node_config(config, budget, descriptors, std::move(**identity));
+  auto admitted = find_identity(config, *directory, *links);
+  if (!admitted) return std::unexpected(admitted.error());
+  if (!admitted->identity) return exit_ok;
+  const Shares shares = Shares::of(config);
+  auto of_node = node_config(config, shares, *std::move(admitted->identity));
   if (!of_node) return std::unexpected(of_node.error());
   of_node->links = *links;
+  // ZooKeeper's tools add and remove the servers of a zoo.cfg.
+  cluster::Pool* pool = nullptr;
+  if (!config.zoo_cfg) {
+    if (auto added = add_pool(*of_node, config, shares, std::move(admitted->seed), pool); !added)
+      return std::unexpected(added.error());
+  }
 
   boost::asio::io_context context(1);
   const bool removed = directory->identity() && directory->identity()->removed;
@@ -311,26 +210,14 @@ std::expected<Exit, std::string> run_checked(const Config& config) {
   if (!node) return std::unexpected(node.error());
   spdlog::info("node {:x} ({}) of cluster {:x}, start {}", (*node)->id().value, config.name,
                (*node)->cluster().value, (*node)->incarnation());
-  std::vector<std::unique_ptr<Service>> keyspaces;
-  std::size_t not_ready = config.keyspaces.size();
-  for (const auto& keyspace : config.keyspaces) {
-    const auto largest = std::max(keyspace.max_request_bytes, keyspace.zookeeper.max_request_bytes);
-    (*node)->keyspace(keyspace.name)->allow_requests_of(largest);
-    keyspaces.push_back((*find_data_model(keyspace.model))
-                            ->serve({.node = **node,
-                                     .keyspace = *(*node)->keyspace(keyspace.name),
-                                     .node_config = config,
-                                     .config = keyspace,
-                                     .answer_bytes = budget.answers,
-                                     .descriptors = descriptors.clients,
-                                     .opened_in = opened_in}));
-    if (auto listening = keyspaces.back()->listen(); !listening) return std::unexpected(listening.error());
-    keyspaces.back()->start([&not_ready] {
-      if (--not_ready == 0) notify_service_manager("READY=1");
-    });
-  }
+  if (auto sound = check_new_keyspaces(**node, config); !sound) return std::unexpected(sound.error());
+  Services services(**node, pool, config, shares, opened_in);
+  if (auto serving = services.start([] { notify_service_manager("READY=1"); }); !serving)
+    return std::unexpected(serving.error());
+  std::optional<Porter> porter;
+  if (pool != nullptr) porter.emplace(**node, *pool, config);
   ToleranceWatch tolerance(**node);
-  Shutdown shutdown(**node, keyspaces);
+  Shutdown shutdown(**node, services);
   shutdown.await_signal();
   (*node)->on_removed([&shutdown] { shutdown.leave(); });
   unmap_start_code();

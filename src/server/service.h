@@ -11,7 +11,17 @@
 #include "runtime/node.h"
 #include "server/config/config.h"
 
+namespace quorate::api::etcd {
+class PoolAdmin;
+}
+
+namespace quorate::cluster {
+class Pool;
+}
+
 namespace quorate::server {
+
+class Door;
 
 class Service {
  public:
@@ -25,6 +35,8 @@ class Service {
   // No new requests; `done` when the open ones have ended.
   virtual void shutdown(std::function<void()> done) = 0;
   [[nodiscard]] virtual runtime::Keyspace& keyspace() = 0;
+  // What this node believes of another. Every node is told; the leader's belief counts.
+  virtual void node_is(NodeId /*node*/, bool /*alive*/) {}
 };
 
 // What a service is made for. All that it refers to outlives it.
@@ -36,6 +48,10 @@ struct Served {
   std::uint64_t answer_bytes = 0;                   // that may wait for clients to read them
   std::uint64_t descriptors = 0;                    // in use by the process, when clients are turned away
   std::chrono::steady_clock::duration opened_in{};  // the node, with its log and states
+  Door* door = nullptr;                   // it binds the ports of a seat, and brings relayed clients
+  api::etcd::PoolAdmin* admin = nullptr;  // null: its clients do not run the pool
+  const cluster::Pool* pool = nullptr;    // null: this node can be in none
+  std::function<bool()> managed = [] { return false; };  // a pool chooses its members
 };
 
 }  // namespace quorate::server

@@ -1,6 +1,6 @@
 #include "server/config/auth_token.h"
 
-#include "server/config/go_duration.h"
+#include "core/go_duration.h"
 #include "server/config/setting.h"
 
 namespace quorate::server {

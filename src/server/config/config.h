@@ -69,6 +69,8 @@ struct TokenKeys {
   std::vector<std::string> unknown{};  // options, for a warning
 };
 
+struct Consul;  // server/consul/consul_config.h
+
 struct Keyspace {
   std::string name;
   std::string protocol = "raft";
@@ -107,8 +109,26 @@ struct Keyspace {
   bool strict_reconfiguration = true;  // members may not change so that too few voters answer
   Zookeeper zookeeper;
   std::map<std::string, std::uint64_t> limits = {};  // that were given: client_limits.h
+  std::string table = {};                            // its [[keyspace]] as TOML; empty: it comes from none
+  bool runs_pool = false;                            // as a pool has told: see runs_pool()
+  bool hidden = false;                               // of a pool, which does not open its port at this node
   bool tls_on_plain_ports = false;                   // clients may also speak TLS where `listen` says http
-  std::optional<tls::Settings> metrics_tls;  // of `listen_metrics`, if not `tls`; where that says http, both
+  std::optional<tls::Settings> metrics_tls;   // of `listen_metrics`, if not `tls`; where that says http, both
+  std::shared_ptr<const Consul> consul;       // of a keyspace with that model
+  bool verifiable = false;                    // it begins a log that outsiders can verify ...
+  std::uint64_t verifiable_keep = 4'000'000;  // ... and keeps so many entries of it; 0: all
+};
+
+struct Pooling {  // a node's part in a pool
+  std::string zone;
+  std::string host;  // of the pool's keyspaces; empty: that of the first keyspace here
+  Duration rebuild_after = 5min;
+  // Of `quorate serve --join`.
+  std::string seeds;
+  std::string token;
+  std::uint16_t peer_port = 2380;
+  std::string certificate;  // for clients
+  std::string key;
 };
 
 struct Config {
@@ -139,6 +159,7 @@ struct Config {
   std::vector<std::string> warnings;                 // likewise
   bool zoo_cfg = false;                              // read from one
   std::shared_ptr<const net::Secrets> peer_secrets;  // (quorum.auth.*) for logins between servers
+  Pooling pool;
 };
 
 // From the cluster's name and first members, the same at every node.
@@ -162,6 +183,10 @@ inline constexpr std::uint64_t largest_request_bytes = 32U << 20U;
 [[nodiscard]] std::expected<Config, std::string> parse_config(
     const std::string& text, const std::string& file_name, const std::vector<std::string>& protocols,
     const std::vector<std::string>& models = {"etcd"});
+// One [[keyspace]], without that line. The error names the key.
+[[nodiscard]] std::expected<Keyspace, std::string> read_keyspace_table(
+    const std::string& text, const std::vector<std::string>& protocols,
+    const std::vector<std::string>& models);
 [[nodiscard]] std::expected<Config, std::string> read_config(const std::string& file_name,
                                                              const std::vector<std::string>& protocols,
                                                              const std::vector<std::string>& models = {

@@ -10,9 +10,12 @@
 #include "server/config/auth_token.h"
 #include "server/config/client_limits.h"
 #include "server/config/config.h"
+#include "server/config/keyspace_text.h"
+#include "server/config/reachable.h"
 #include "server/config/section.h"
 #include "server/config/zookeeper/zoo_cfg.h"
 #include "server/config/zookeeper/zoo_security.h"
+#include "server/consul/consul_config.h"
 
 namespace quorate::server {
 namespace {
@@ -123,6 +126,15 @@ void read_node(Section& section, Config& config) {
   config.log_directory = section.text("log", "");
   config.repair = section.choice("repair", "auto", {"auto", "refuse"}) == "auto";
   config.memory_bytes = section.bytes("memory", 0, 32U << 20U);
+  config.pool.zone = section.text("zone", "");
+  if (!config.pool.zone.empty() && !is_node_name(config.pool.zone))
+    section.fail(*section.find("zone"), "zone", "must be at most 64 letters, digits, '-', '_' and '.'");
+  config.pool.host = section.text("host", "");
+  if (const auto& host = config.pool.host;
+      !host.empty() && (is_wildcard(host) || !net::parse_address(net::to_string({host, 1}))))
+    section.fail(*section.find("host"), "host",
+                 "must be a name or an address at which clients reach this node, without a port");
+  config.pool.rebuild_after = section.duration("rebuild_after", config.pool.rebuild_after, 0s, 100'000h);
   section.finish();
 }
 
@@ -233,6 +245,8 @@ Keyspace read_keyspace(Section& section, const KnownNames& known) {
   keyspace.audit_period = section.duration("audit_period", 0s, 0s, 100'000h);
   keyspace.audit_at_start = section.flag("audit_at_start", false);
   keyspace.strict_reconfiguration = section.flag("strict_reconfiguration", true);
+  keyspace.verifiable = section.flag("verifiable", false);
+  keyspace.verifiable_keep = section.number("verifiable_keep", keyspace.verifiable_keep, 0, INT64_MAX);
   if (auto table = section.table("options")) {
     for (const auto& option : table->raw()) {
       const std::string name(option.first.str());
@@ -241,10 +255,12 @@ Keyspace read_keyspace(Section& section, const KnownNames& known) {
   }
   read_users(section, keyspace);
   read_client_limits(section, keyspace);
+  keyspace.consul = read_consul(section, keyspace);
   if (keyspace.client_urls.empty()) {
     for (const auto& address : keyspace.listen) keyspace.client_urls.push_back(net::to_url(address));
   }
   section.finish();
+  keyspace.table = (std::ostringstream() << section.raw()).str();
   return keyspace;
 }
 
@@ -319,6 +335,21 @@ std::expected<Config, std::string> parse_config(const std::string& text, const s
                            ": not valid TOML: " + one_line(std::string(error.description())));
   } catch (const Wrong& wrong) {
     return std::unexpected(one_line(wrong.words));
+  }
+}
+
+std::expected<Keyspace, std::string> read_keyspace_table(const std::string& text,
+                                                         const std::vector<std::string>& protocols,
+                                                         const std::vector<std::string>& models) {
+  try {
+    const toml::table table = toml::parse(text);
+    Section section("", "keyspace", table);
+    return read_keyspace(section, {protocols, models});
+  } catch (const toml::parse_error& error) {
+    return std::unexpected("not valid TOML: " + one_line(std::string(error.description())));
+  } catch (const Wrong& wrong) {  // nobody has seen the text, so its lines say nothing
+    return std::unexpected(
+        one_line(wrong.words.substr(std::min(wrong.words.find(' ') + 1, wrong.words.size()))));
   }
 }
 

@@ -12,10 +12,10 @@
 #include <sys/socket.h>
 
 #include "api/etcd/password.h"
+#include "core/go_duration.h"
 #include "server/config/auth_token.h"
 #include "server/config/client_limits.h"
 #include "server/config/discovery_srv.h"
-#include "server/config/go_duration.h"
 #include "server/config/setting.h"
 
 namespace quorate::server {

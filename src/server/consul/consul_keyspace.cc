@@ -17,6 +17,7 @@
 #include "server/consul/consul_servers.h"
 #include "server/listeners.h"
 #include "server/metrics.h"
+#include "server/proof/pages.h"
 #include "storage/backup.h"
 
 namespace quorate::server {
@@ -60,12 +61,13 @@ http::Limits consul_limits(const Served& served) {
 // What `listen_metrics` serves.
 class ConsulPages final : public http::Handler {
  public:
-  ConsulPages(const Backend& backend, http::Access::Rules rules)
-      : backend_(backend), access_(std::move(rules)) {}
+  ConsulPages(const Backend& backend, runtime::Keyspace& keyspace, http::Access::Rules rules)
+      : backend_(backend), keyspace_(keyspace), access_(std::move(rules)) {}
 
   void handle(http::Exchange& exchange) override {
     const bool health = exchange.path() == "/health";
     if (access_.answered(exchange, health ? http::Stake::nothing : http::Stake::answer)) return;
+    if (serve_log_page(keyspace_, exchange)) return;
     int status = 200;
     std::string text;
     if (health) {
@@ -75,7 +77,7 @@ class ConsulPages final : public http::Handler {
       backend_.write_metrics(text);
     } else {
       status = 404;
-      text = "this port has /metrics and /health\n";
+      text = "this port has /metrics, /health and /log/\n";
     }
     const http::Field type{"content-type", "text/plain; version=0.0.4; charset=utf-8", true};
     exchange.respond(status, {&type, 1});
@@ -85,6 +87,7 @@ class ConsulPages final : public http::Handler {
 
  private:
   const Backend& backend_;
+  runtime::Keyspace& keyspace_;
   http::Access access_;
 };
 
@@ -98,7 +101,7 @@ class ConsulKeyspace final : public Service, private Backend {
               [this](std::string_view token) { return port_.agent().settings.caller(token); }}),
         port_(served.node.context(), *this, port_settings(served), access_rules(served), served.answer_bytes,
               ads_),
-        pages_(*this, access_rules(served)),
+        pages_(*this, served.keyspace, access_rules(served)),
         presence_(served, port_.agent()),
         listeners_(served) {}
   ~ConsulKeyspace() override { served_.keyspace.on_leader_changed(nullptr); }
@@ -141,12 +144,7 @@ class ConsulKeyspace final : public Service, private Backend {
 
   runtime::Keyspace& keyspace() override { return served_.keyspace; }
 
-  void node_is(const std::string& name, NodeState state) override {
-    using models::consul::Liveness;
-    presence_.node_is(name, state == NodeState::alive    ? Liveness::alive
-                            : state == NodeState::failed ? Liveness::failed
-                                                         : Liveness::left);
-  }
+  void node_is(NodeId node, bool alive) override { presence_.node_is(node, alive); }
 
  private:
   std::expected<void, std::string> open_agent() {
@@ -251,7 +249,7 @@ class ConsulKeyspace final : public Service, private Backend {
     put("quorate_consul_blocking_queries", "gauge", "Reads that wait for a change.", counts.blocked);
     put("quorate_consul_dns_queries_total", "counter", "DNS queries.", dns_ ? dns_->queries() : 0);
     put("quorate_consul_xds_streams", "gauge", "Open streams of xDS.", ads_.streams());
-    write_node_metrics(out, served_.node, served_.keyspace);
+    write_node_metrics(out, served_.node, served_.keyspace, served_.pool);
     api::etcd::write_process_metrics(out);
   }
 

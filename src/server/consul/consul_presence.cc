@@ -94,10 +94,6 @@ void ConsulPresence::start(std::function<void()> ready) {
   work();
 }
 
-void ConsulPresence::node_is(const std::string& name, consul::Liveness liveness) {
-  verdicts_[consul::lower(name)] = liveness;
-}
-
 void ConsulPresence::forget_old_files(const consul::Host& host) {
   std::set<std::string> services, checks;
   for (const Task& file : std::exchange(files_, {})) {
@@ -122,17 +118,16 @@ void ConsulPresence::judge_nodes() {
     if (liveness == consul::Liveness::left || alive != (liveness == consul::Liveness::alive))
       tasks_.push_back({consul::NodeHealth{host.node.name, liveness, host.node.agent}, "a node's health"});
   };
-  for (const auto& [name, liveness] : verdicts_) {
-    if (const consul::Host* host = agent_.catalog().host(name); host != nullptr && !host->node.agent.none())
-      tell(*host, liveness);
-  }
   const auto status = served_.keyspace.status();
   if (status.membership_index > status.applied) return;  // a change that may still be undone
   for (const consul::Instance* server : agent_.catalog().instances(consul::server_service)) {
     const NodeId id = server->node().agent;
-    if (id.none() || status.membership.find(id) != nullptr ||
-        verdicts_.contains(consul::lower(server->node().name)))
+    if (id.none()) continue;
+    if (status.membership.find(id) != nullptr) {
+      if (const auto known = alive_nodes_.find(id); known != alive_nodes_.end())
+        tell(*server->host, known->second ? consul::Liveness::alive : consul::Liveness::failed);
       continue;
+    }
     // One that never was a member came with a snapshot. A new node may take its name and its services.
     tell(*server->host, served_.keyspace.removed(id) ? consul::Liveness::left : consul::Liveness::failed);
   }
@@ -143,9 +138,6 @@ void ConsulPresence::find_tasks() {
   if (host != nullptr && !std::exchange(files_compared_, true)) forget_old_files(*host);
   if (!tasks_.empty()) return;
   if (ready_) std::exchange(ready_, nullptr)();
-  std::erase_if(verdicts_, [this](const auto& verdict) {
-    return verdict.second == consul::Liveness::left && agent_.catalog().host(verdict.first) == nullptr;
-  });
   // A client may have changed the node through the catalog. If another agent has the name, it keeps it.
   consul::Node own = agent_.settings.node;
   if (host != nullptr) own.index = host->node.index;

@@ -25,7 +25,7 @@ class ConsulPresence {
   [[nodiscard]] std::expected<void, std::string> read_files();
   void start(std::function<void()> ready);  // which is called once the node and its files are in the catalog
   void stop() { alive_.reset(); }
-  void node_is(const std::string& name, models::consul::Liveness liveness);
+  void node_is(NodeId node, bool alive) { alive_nodes_[node] = alive; }
 
  private:
   struct Task {
@@ -44,7 +44,7 @@ class ConsulPresence {
   boost::asio::steady_timer timer_;
   std::vector<Task> files_;
   std::deque<Task> tasks_;
-  std::map<std::string, models::consul::Liveness> verdicts_;  // that the catalog may not have yet
+  std::map<NodeId, bool> alive_nodes_;  // that the catalog may not have yet
   std::function<void()> ready_;
   bool files_compared_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

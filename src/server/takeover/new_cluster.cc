@@ -13,8 +13,11 @@
 #include "runtime/keyspace.h"
 #include "runtime/restore.h"
 #include "server/models.h"
+#include "server/pool/refounding.h"
+#include "server/pool/setup.h"
 #include "server/process/memory_budget.h"
 #include "server/takeover/accepted.h"
+#include "storage/growing_home.h"
 #include "storage/posix_disk.h"
 #include "storage/wal.h"
 
@@ -90,7 +93,7 @@ std::uint64_t copy_rows(const storage::Reader& from, storage::Engine& to) {
 // counts. The old state is not flushed, and stays as it was.
 runtime::Restored replay_into(storage::Engine& engine, const std::string& path, const Recovered& recovered,
                               const replica::Generation& generation, std::unique_ptr<models::Model> model) {
-  storage::RocksHome home(path);
+  storage::GrowingHome home(path);
   replica::State state(home, or_throw(replica::Replica::recover_state(home, recovered)), std::move(model));
   or_throw(state.take(recovered.log));
   if (const Witness* witness = or_throw(registry::find(generation.protocol))->witness) {
@@ -123,7 +126,8 @@ runtime::Identity sole_member(const Config& config, runtime::Identity identity) 
   return identity;
 }
 
-runtime::RestoreConfig plan_keyspace(const Config& config, const Keyspace& keyspace, const Recovered& log) {
+runtime::RestoreConfig plan_keyspace(const Config& config, const Keyspace& keyspace, const Recovered& log,
+                                     const std::string& state) {
   runtime::RestoreConfig how;
   how.id_by_state = true;
   how.directory = config.data + "/" + being_built;
@@ -140,9 +144,48 @@ runtime::RestoreConfig plan_keyspace(const Config& config, const Keyspace& keysp
     if (or_throw(registry::find(name))->faults != FaultModel::crash)
       throw std::runtime_error("one member can not go on under " + name + "; restore a snapshot instead");
   }
-  how.fill = [&log, path = config.data + "/state/" + keyspace.name, generation, model = how.model](
+  how.fill = [&log, path = config.data + "/state/" + state, generation, model = how.model](
                  storage::Engine& engine) { return replay_into(engine, path, log, generation, model()); };
   return how;
+}
+
+// Of a pool, the keyspaces go on of which this node has a replica that has caught up.
+std::vector<runtime::RestoreConfig> plan_keyspaces(const Config& config, const runtime::Identity& identity,
+                                                   std::map<KeyspaceId, Recovered>& logs) {
+  const cluster::Atlas atlas =
+      or_throw(cluster::read_copy(logs[runtime::keyspace_id(cluster::Pool::group)].records));
+  std::vector<runtime::RestoreConfig> all;
+  const auto add = [&](const Keyspace& keyspace, const cluster::KeyspaceRow* row) {
+    const bool own = row == nullptr || row->seats.empty();
+    const cluster::Seat* seat = own ? nullptr : atlas.seat_at(*row, identity.node);
+    const bool seated = seat != nullptr && atlas.is_seat(seat->id);
+    if (!own && (seat == nullptr || (seated && seat->stage == cluster::Stage::joining))) return false;
+    all.push_back(plan_keyspace(
+        config, keyspace, logs[seated ? KeyspaceId(seat->id.value) : runtime::keyspace_id(keyspace.name)],
+        seated ? runtime::state_of_seat(seat->id) : keyspace.name));
+    all.back().identity = identity;
+    return true;
+  };
+  for (const auto& keyspace : config.keyspaces) {
+    if (!add(keyspace, atlas.keyspace_named(keyspace.name)))
+      throw std::runtime_error("the pool has moved the keyspace '" + keyspace.name +
+                               "' off this node; use one that has it");
+  }
+  std::vector<cluster::Spec> pooled;
+  for (const auto& [serial, row] : atlas.keyspaces()) {
+    if (serial == cluster::directory_serial || row.from_file) continue;
+    cluster::Spec spec = row.spec;
+    spec.protocol = row.runs;
+    if (add(or_throw(keyspace_of(spec, config)), &row)) {
+      pooled.push_back(std::move(spec));
+    } else {
+      spdlog::warn(
+          "--force-new-cluster: this node has no replica of the keyspace '{}', so the new cluster lacks it",
+          spec.name);
+    }
+  }
+  refound_pool(config, pooled, all);
+  return all;
 }
 
 void build_new_data(const Config& config, const runtime::Identity& old) {
@@ -155,7 +198,8 @@ void build_new_data(const Config& config, const runtime::Identity& old) {
     spdlog::warn("--force-new-cluster: the ensemble had removed this server; all writes since then are lost");
   if (!or_throw(runtime::holds_log(log.string()))) throw std::runtime_error(log.string() + " holds no log");
   for (const auto& name : or_throw(runtime::states_held((data / "state").string()))) {
-    if (std::ranges::find(config.keyspaces, name, &Keyspace::name) == config.keyspaces.end())
+    if (!runtime::seat_of_state(name) &&
+        std::ranges::find(config.keyspaces, name, &Keyspace::name) == config.keyspaces.end())
       throw std::runtime_error("the data holds the keyspace '" + name + "', which is not configured");
   }
   for (const auto& directory : {data, log}) {
@@ -166,14 +210,7 @@ void build_new_data(const Config& config, const runtime::Identity& old) {
   }
   const auto disk = or_throw(storage::open_directory(log.string()));
   auto opened = or_throw(storage::Wal::open(*disk, {config.segment_bytes, old.cluster, old.node}));
-  const auto identity = sole_member(config, old);
-  std::vector<runtime::RestoreConfig> keyspaces;
-  for (const auto& keyspace : config.keyspaces) {
-    keyspaces.push_back(
-        plan_keyspace(config, keyspace, opened.keyspaces[runtime::keyspace_id(keyspace.name)]));
-    keyspaces.back().identity = identity;
-  }
-  or_throw(runtime::restore_keyspaces(keyspaces));
+  or_throw(runtime::restore_keyspaces(plan_keyspaces(config, sole_member(config, old), opened.keyspaces)));
   rename_durably(data / being_built, data / built);
 }
 

@@ -78,7 +78,7 @@ std::string ZooEnsemble::text() const {
 bool ZooEnsemble::standalone() const { return served_.node_config.listen_peers.empty(); }
 
 Circumstances ZooEnsemble::circumstances() const {
-  Circumstances now{.connected = {server_number(served_.node.id())},
+  Circumstances now{.connected = {server_number(served_.keyspace.self())},
                     .used_up = [this](NodeId id) { return served_.keyspace.once_removed(id); },
                     .tls = std::ranges::any_of(served_.node_config.listen_peers, &net::Address::tls)};
   if (files_) {
@@ -148,7 +148,7 @@ std::function<void()> ZooEnsemble::next_step() {
 }
 
 void ZooEnsemble::lead() {
-  if (busy_ || served_.keyspace.leader() != served_.node.id() || !next_step()) return;
+  if (busy_ || served_.keyspace.leader() != served_.keyspace.self() || !next_step()) return;
   // A new leader may not have applied the latest list yet, and must not go back to an earlier one.
   busy_ = true;
   served_.keyspace.read(replicated_log::ReadMode::quorum,

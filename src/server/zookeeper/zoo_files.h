@@ -40,7 +40,7 @@ class ZooFiles {
   };
 
   [[nodiscard]] ZooReport own_report() const;
-  [[nodiscard]] bool leads() const { return served_.keyspace.leader() == served_.node.id(); }
+  [[nodiscard]] bool leads() const { return served_.keyspace.leader() == served_.keyspace.self(); }
   [[nodiscard]] std::vector<std::uint64_t> linked() const;  // the numbers of the other members
   [[nodiscard]] bool reports_are_current() const;
   [[nodiscard]] std::string answer(const std::string& question);

@@ -44,7 +44,7 @@ api::zookeeper::NodeFacts facts_of(const Served& served, const std::string& serv
   const std::uint64_t state = served.keyspace.engine().bytes_on_disk();
   const bool apart = !served.node_config.log_directory.empty();
   const auto& sent = served.keyspace.replica().snapshots_sent();
-  return {.number = server_number(served.node.id()),
+  return {.number = server_number(served.keyspace.self()),
           .servers = facts_of_servers(served, servers, status.membership),
           .catching_up = status.rejoining,
           .data_bytes = apart ? state : state + log,
@@ -61,7 +61,7 @@ api::zookeeper::NodeFacts facts_of(const Served& served, const std::string& serv
 
 void note_leader(const Served& served, api::zookeeper::Port& port) {
   const NodeId leader = served.keyspace.leader();
-  port.counts.leadership.note(!leader.none(), leader == served.node.id(),
+  port.counts.leadership.note(!leader.none(), leader == served.keyspace.self(),
                               port.model().statistics().applied.changes);
 }
 

@@ -91,7 +91,7 @@ void ZooStopwatch::await_sync(Clock::time_point since) {
 
 void ZooStopwatch::synced(Clock::time_point since) {
   note_role();
-  const bool leads = served_.keyspace.leader() == served_.node.id();
+  const bool leads = served_.keyspace.leader() == served_.keyspace.self();
   model_.namespaces.counts_refusals = leads;
   if (leads) return;
   auto& arrivals = port_.counts.arrivals;

@@ -23,7 +23,8 @@ api::zookeeper::Settings settings_of(const Served& served) {
     return duration_cast<milliseconds>(told == Duration::zero() ? usual : told);
   };
   api::zookeeper::Settings settings;
-  settings.server = config.server != 0 ? config.server : static_cast<std::uint8_t>(served.node.id().value);
+  settings.server =
+      config.server != 0 ? config.server : static_cast<std::uint8_t>(served.keyspace.self().value);
   settings.tick = duration_cast<milliseconds>(config.tick);
   settings.min_timeout = or_else(config.min_session_timeout, 2 * config.tick);
   settings.max_timeout =
@@ -148,15 +149,17 @@ Standing ZookeeperKeyspace::standing() const {
   Standing standing{.voters = static_cast<std::size_t>(std::ranges::count_if(
                         members.members, [&](const Member& m) { return members.votes(m.id); }))};
   standing.leader = server_number(keyspace.leader());
-  if (keyspace.leader() != served_.node.id()) {
+  if (keyspace.leader() != served_.keyspace.self()) {
     standing.role = keyspace.learner() ? Role::observer : Role::follower;
     return standing;
   }
   const bool alone = members.members.size() == 1 && served_.config.zookeeper.servers.empty();
   standing.role = alone ? Role::standalone : Role::leader;
   for (const auto& peer : served_.node.peers()) {
-    if (peer.connected && members.find(peer.id) != nullptr)
-      ++(members.votes(peer.id) ? standing.followers : standing.observers);
+    const auto is_there = [&](const Member& each) { return served_.node.node_of(each.id) == peer.id; };
+    const auto member = std::ranges::find_if(members.members, is_there);
+    if (peer.connected && member != members.members.end())
+      ++(members.votes(member->id) ? standing.followers : standing.observers);
   }
   return standing;
 }
@@ -177,7 +180,7 @@ void ZookeeperKeyspace::write_metrics(std::string& out) const {
   write_metric(out, "etcd_server_proposals_pending", "gauge", "Operations without an outcome.",
                static_cast<double>(status.pending));
   write_request_times(out, port_.counts);
-  write_node_metrics(out, served_.node, served_.keyspace);
+  write_node_metrics(out, served_.node, served_.keyspace, served_.pool);
   api::etcd::write_process_metrics(out);
 }
 

@@ -12,6 +12,7 @@
 #include "api/zookeeper/backend.h"
 #include "api/zookeeper/port.h"
 #include "server/listeners.h"
+#include "server/proof/pages.h"
 #include "server/zookeeper/zoo_ensemble.h"
 #include "server/zookeeper/zoo_reports.h"
 #include "server/zookeeper/zoo_stopwatch.h"
@@ -51,6 +52,7 @@ class ZookeeperKeyspace final : public Service, private api::zookeeper::Backend 
   }
   [[nodiscard]] Durations flush_times() const override { return served_.node.flush_times(); }
   void write_metrics(std::string& out) const override;
+  bool serve_log(http::Exchange& exchange) override { return serve_log_page(served_.keyspace, exchange); }
   [[nodiscard]] std::expected<void, std::string> open_audit();
   [[nodiscard]] std::expected<void, std::string> open_ports();
 
