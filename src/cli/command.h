@@ -88,8 +88,12 @@ class Command {
   [[nodiscard]] std::vector<client::Endpoint> endpoints(const std::string& list) const;
   // Of ZooKeeper's port: --endpoints, else the local cluster if that is its model, else 127.0.0.1:2181.
   [[nodiscard]] std::vector<client::Endpoint> zookeeper_endpoints() const;
+  [[nodiscard]] std::vector<client::Endpoint> endpoints_of(const std::string& model) const;  // likewise
+  [[nodiscard]] bool endpoints_chosen() const { return !globals_.endpoints.empty(); }
   [[nodiscard]] std::chrono::nanoseconds patience() const;  // --command-timeout
   [[nodiscard]] std::string user_and_password() const;      // "name:password" of --user; empty: none
+  // The flags of time-outs, and of certificates if they are wanted, for another verb.
+  [[nodiscard]] std::vector<std::string> words_of_connection(bool tls) const;
   // The time-outs of the flags, without credentials.
   [[nodiscard]] client::Options options(std::vector<client::Endpoint> endpoints) const;
   // For calls as the user that --user names. Throws Failure.
@@ -101,7 +105,6 @@ class Command {
   void define_security();
   CLI::Option* common(CLI::Option* option);
   [[nodiscard]] std::shared_ptr<tls::Context> tls() const;
-  [[nodiscard]] std::vector<client::Endpoint> endpoints_of(const std::string& model) const;
   [[nodiscard]] std::expected<client::Metadata, client::Status> log_in(
       const std::vector<client::Endpoint>& endpoints) const;
   [[nodiscard]] std::string advice_on(const std::string& failure) const;

@@ -1,4 +1,5 @@
 // How client verbs reach the cluster: endpoints, certificates, users.
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include "cli/command.h"
@@ -98,6 +99,19 @@ std::string Command::user_and_password() const {
   if (globals_.user.empty()) return {};
   const auto [name, password] = split_user(globals_.user, globals_.password);
   return name + ":" + password;
+}
+
+std::vector<std::string> Command::words_of_connection(bool tls) const {
+  std::vector<std::string> words{fmt::format("--dial-timeout={}", globals_.dial_timeout),
+                                 fmt::format("--command-timeout={}", globals_.command_timeout)};
+  if (!tls) return words;
+  for (const auto& [flag, file] :
+       {std::pair("--cacert", globals_.ca.empty() ? local_ca_ : globals_.ca),
+        std::pair("--cert", globals_.certificate), std::pair("--key", globals_.key)}) {
+    if (!file.empty()) words.insert(words.end(), {flag, file});
+  }
+  if (globals_.skip_verify) words.emplace_back("--insecure-skip-tls-verify");
+  return words;
 }
 
 client::Options Command::options(std::vector<Endpoint> endpoints) const {

@@ -8,6 +8,7 @@
 namespace quorate::cli {
 
 int serve(std::vector<std::string> args);
+int serve_joined(std::vector<std::string> args);          // serve, with --join
 int serve_as_etcd(const std::vector<std::string>& args);  // which runs without being told anything, too
 [[nodiscard]] bool told_by_environment();                 // whether etcd's variables say what to serve
 int dev(std::vector<std::string> args);

@@ -6,6 +6,8 @@
 #include "cli/data/export_zookeeper.h"
 #include "cli/data/import.h"
 #include "cli/data/mirror.h"
+#include "cli/proof/proof.h"
+#include "cli/service/service.h"
 
 namespace quorate::cli {
 
@@ -24,12 +26,15 @@ std::span<const ClientVerb> client_verbs() {
       ClientVerb{"counter", "a shared counter: add, get", &counter},
       ClientVerb{"status", "the state of every member", &status},
       ClientVerb{"member", "list, add, remove, update, promote", &member},
-      ClientVerb{"keyspace", "list keyspaces, show one, or set its protocol", &keyspace},
+      ClientVerb{"keyspace", "list, show, create, set, drop", &keyspace},
+      ClientVerb{"nodes", "the nodes of the cluster: state, zone, replicas, load", &nodes},
+      ClientVerb{"node", "token, drain, resume, remove", &node_verb},
       ClientVerb{"znode", "ZooKeeper's nodes: get, set, ls, create, delete, stat, watch", &zookeeper_nodes},
+      ClientVerb{"service", "Consul's services: register, deregister, list, watch", &service_verb},
       ClientVerb{"endpoint", "status, health, hashkv of each server", &endpoint},
       ClientVerb{"move-leader", "hand leadership to another member", &move_leader},
       ClientVerb{"snapshot", "save the whole store to a file, restore, status", &snapshot},
-      ClientVerb{"import", "take over the data of etcd, or of ZooKeeper", &import_data},
+      ClientVerb{"import", "take over the data of etcd, ZooKeeper or Consul", &import_data},
       ClientVerb{"export", "give the data back to ZooKeeper", &export_data},
       ClientVerb{"mirror", "follow a running etcd and take over from it, or go back", &mirror},
       ClientVerb{"downgrade", "go back to an earlier release: validate, enable, cancel", &downgrade},
@@ -40,6 +45,8 @@ std::span<const ClientVerb> client_verbs() {
       ClientVerb{"role", "add, delete, get, list, grant-permission, revoke-permission", &role},
       ClientVerb{"auth", "authentication: enable, disable, status", &auth},
       ClientVerb{"proxy", "serve etcd's API from what enough nodes say alike", &voting_proxy},
+      ClientVerb{"verify", "check a receipt of the verifiable log, offline", &verify_file},
+      ClientVerb{"audit", "follow the verifiable log, and check each step", &audit_log},
       ClientVerb{"bench", "load a cluster and measure it", &bench},
       ClientVerb{"completion", "shell completion for bash, zsh, fish", &completion},
   };

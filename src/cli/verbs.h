@@ -22,6 +22,8 @@ int barrier(std::vector<std::string> args);
 int counter(std::vector<std::string> args);
 int member(std::vector<std::string> args);
 int keyspace(std::vector<std::string> args);
+int nodes(std::vector<std::string> args);
+int node_verb(std::vector<std::string> args);
 int zookeeper_nodes(std::vector<std::string> args);
 int endpoint(std::vector<std::string> args);
 int status(std::vector<std::string> args);

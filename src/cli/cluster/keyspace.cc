@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "api/proto/keyspaces.pb.h"
+#include "cli/cluster/pool.h"
 #include "cli/text/printers.h"
 #include "cli/text/text.h"
 #include "cli/verbs.h"
@@ -27,7 +28,9 @@ std::vector<std::string> cells(const quoratepb::Keyspace& keyspace) {
 }
 
 int list_keyspaces(Command& command) {
-  const auto response = expect(command.connect()->call(list_rpc, quoratepb::KeyspaceListRequest()));
+  const auto cluster = command.connect();
+  if (const auto pool = look_at_pool(*cluster)) return list_pool_keyspaces(command, *pool);
+  const auto response = expect(cluster->call(list_rpc, quoratepb::KeyspaceListRequest()));
   if (command.format() == Format::json) {
     print(json(response) + "\n");
     return kOk;
@@ -43,7 +46,13 @@ int list_keyspaces(Command& command) {
 }
 
 int show_keyspace(Command& command, const std::string& name) {
-  const auto response = expect(command.connect()->call(list_rpc, quoratepb::KeyspaceListRequest()));
+  const auto cluster = command.connect();
+  if (const auto pool = look_at_pool(*cluster, name); pool && !pool->keyspaces().empty()) {
+    const auto& keyspace = pool->keyspaces(0);
+    print(command.format() == Format::json ? json(keyspace) + "\n" : describe_pool_keyspace(*pool, keyspace));
+    return kOk;
+  }
+  const auto response = expect(cluster->call(list_rpc, quoratepb::KeyspaceListRequest()));
   const auto found = std::ranges::find(response.keyspaces(), name, &quoratepb::Keyspace::name);
   if (found == response.keyspaces().end()) throw Failure{kError, "there is no keyspace '" + name + "'"};
   if (command.format() == Format::json) {
@@ -78,8 +87,15 @@ std::string lost_tolerance(client::Client& cluster, const std::string& name, con
                                    {(*after)->faults == FaultModel::byzantine, voters});
 }
 
-int set_keyspace(Command& command, const std::string& name, const std::string& protocol) {
+// A protocol alone needs no pool, and founds none.
+int set_keyspace(Command& command, const quoratepb::PoolAmend& amend) {
+  const std::string& name = amend.name();
+  const std::string& protocol = amend.protocol();
+  const bool places = amend.replicas() != 0 || amend.pin() != quoratepb::PoolAmend::AS_IT_IS;
+  if (!places && protocol.empty())
+    throw Failure{kBadArguments, "say what to set: --protocol, --replicas, --pinned or --movable"};
   const auto cluster = command.connect();
+  if (places || look_at_pool(*cluster, name)) return amend_pool_keyspace(command, amend);
   if (const auto warning = lost_tolerance(*cluster, name, protocol); !warning.empty()) print_warning(warning);
   quoratepb::SetProtocolRequest request;
   request.set_keyspace(name);
@@ -97,19 +113,37 @@ int set_keyspace(Command& command, const std::string& name, const std::string& p
 }  // namespace
 
 int keyspace(std::vector<std::string> args) {
-  Command command("keyspace", "The keyspaces of a node: list, show, set.", R"(EXAMPLES
+  Command command("keyspace", "The keyspaces of a cluster: list, show, create, set, drop.", R"(EXAMPLES
   quorate keyspace list -w table
   quorate keyspace show default                 with its former and available protocols
   quorate keyspace set default --protocol paxos
-                                                switch all members while they serve clients)");
+                                                switch all members while they serve clients
+  quorate keyspace create orders --port 2400    every node serves it there; three hold it
+  quorate keyspace create jobs --port 2401 --model zookeeper --protocol zab --replicas 5
+  quorate keyspace drop orders                  asks first)");
   std::string name;
   std::string protocol;
   command.sub("list", "Show the keyspaces and their protocols.", [&] { return list_keyspaces(command); });
   auto& show_app = command.sub("show", "Show one.", [&] { return show_keyspace(command, name); });
-  auto& set_app =
-      command.sub("set", "Change its protocol.", [&] { return set_keyspace(command, name, protocol); });
+  std::uint32_t replicas = 0;
+  bool pinned = false;
+  bool movable = false;
+  auto& set_app = command.sub("set", "Change its protocol, or where its replicas are.", [&] {
+    using Amend = quoratepb::PoolAmend;
+    Amend amend;
+    amend.set_name(name);
+    amend.set_protocol(protocol);
+    amend.set_replicas(replicas);
+    amend.set_pin(pinned ? Amend::PINNED : movable ? Amend::MOVABLE : Amend::AS_IT_IS);
+    return set_keyspace(command, amend);
+  });
   for (auto* app : {&show_app, &set_app}) app->add_option("name", name, "the keyspace")->required();
-  set_app.add_option("--protocol", protocol, "the new protocol")->required();
+  set_app.add_option("--protocol", protocol, "the new protocol");
+  set_app.add_option("--replicas", replicas, "how many nodes hold it")->check(CLI::Range(1, 9));
+  auto* pin = set_app.add_flag("--pinned", pinned, "the pool leaves its members alone");
+  set_app.add_flag("--movable", movable, "the pool moves it off nodes that drain or stay dead")
+      ->excludes(pin);
+  add_pool_verbs(command);
   return command.run(std::move(args));
 }
 

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/data/import_consul.h"
 #include "cli/data/import_zookeeper.h"
 #include "cli/data/new_file.h"
 #include "cli/data/snapshot_files.h"
@@ -121,11 +122,14 @@ zookeeper: likewise from the data directories of ZooKeeper's servers, 3.3 to 3.9
 zxids, access lists and sessions are taken over, for a keyspace with model = "zookeeper". It is run for each
 member, from the same directories.
 
+consul: writes the keys in a file of `consul kv export` to a running keyspace with model = "consul".
+
 EXAMPLES
   quorate import etcd /var/lib/etcd --name default --data-dir /var/lib/etcd   one node, beside etcd's data
   quorate import etcd n1.etcd n2.etcd n3.etcd --to state.db                   a cluster; then, for each member:
   quorate snapshot restore state.db --config node1.toml
-  quorate import zookeeper zk1/data zk2/data zk3/data --config zoo.cfg        then: quorate serve --config zoo.cfg)");
+  quorate import zookeeper zk1/data zk2/data zk3/data --config zoo.cfg        then: quorate serve --config zoo.cfg
+  quorate import consul keys.json --endpoints 127.0.0.1:8500)");
   ImportOptions options;
   CLI::App* app = nullptr;
   app =
@@ -138,6 +142,7 @@ EXAMPLES
       ->type_name("X.Y.Z");
   add_node_options(*app, options.node);
   add_zookeeper_import(command);
+  add_consul_import(command);
   return command.run(std::move(args));
 }
 

@@ -1,7 +1,10 @@
+#include <CLI/Validators.hpp>
 #include <fmt/format.h>
 
+#include "cli/data/import_consul.h"
 #include "cli/data/new_file.h"
 #include "cli/data/snapshot_files.h"
+#include "cli/data/whole_cluster.h"
 #include "cli/text/printers.h"
 #include "cli/text/text.h"
 #include "cli/verbs.h"
@@ -66,7 +69,7 @@ int snapshot(std::vector<std::string> args) {
 
 restore creates the data directory of one member of a new cluster. Revisions, history, leases and users are
 kept. The old membership is not. Run it for every initial member, from the same file, before starting them.
-The directory must not hold a node yet. Several keyspaces are restored one by one, with --keyspace.
+The directory must not hold a node yet. A directory of `save --all` restores every keyspace at once.
 
 status checks the file and tells its hash, revision, keys (all versions) and size.
 
@@ -75,13 +78,29 @@ The file has etcd's format. etcdutl reads it, and Quorate reads etcd's snapshots
 EXAMPLES
   quorate snapshot save backup.db
   quorate snapshot save backup.db --endpoints 10.0.0.2:2379   from that server
+  quorate snapshot save --all backup                          every keyspace; restore takes the directory
   quorate snapshot status backup.db -w table
   quorate snapshot restore backup.db --config node1.toml      then: quorate serve --config node1.toml
   quorate snapshot restore backup.db --name n1 --data-dir n1.etcd \
       --initial-cluster n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380,n3=http://10.0.0.3:2380 \
       --initial-advertise-peer-urls http://10.0.0.1:2380 --initial-cluster-token after-the-fire)");
   std::string path;
-  auto& save_app = command.sub("save", "Save a snapshot.", [&] { return save(command, path); });
+  std::string model = "etcd";
+  std::string token;
+  bool all = false;
+  std::vector<std::string> logins;
+  auto& save_app = command.sub("save", "Save a snapshot.", [&] {
+    if (all) return save_cluster(command, path, logins);
+    return model == "consul" ? save_consul_snapshot(command, token, path) : save(command, path);
+  });
+  save_app.add_option("--model", model, "of the keyspace (etcd)")->check(CLI::IsMember({"etcd", "consul"}));
+  save_app.add_option("--token", token, "with --model consul: an ACL token")->envname("CONSUL_HTTP_TOKEN");
+  auto* of_all = save_app.add_flag("--all", all, "every keyspace of the cluster, into a new directory");
+  save_app.add_option("--login", logins, "with --all: the user of one keyspace, or its token; repeatable")
+      ->allow_extra_args(false)
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+      ->needs(of_all)
+      ->type_name("NAME=USER:PASSWORD");
   save_app.add_option("path", path, "the file to write")->required();
   RestoreOptions options;
   CLI::App* restore_app = nullptr;

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/data/whole_cluster.h"
 #include "cli/text/text.h"
 #include "registry/registry.h"
 #include "server/models.h"
@@ -47,7 +48,7 @@ server::Config configuration(const RestoreOptions& options) {
 }
 
 void add_restore_options(CLI::App& app, RestoreOptions& options) {
-  app.add_option("path", options.path, "the file to read")->required();
+  app.add_option("path", options.path, "the file to read, or the directory of `save --all`")->required();
   add_node_options(app, options);
   app.add_flag("--incomplete", options.incomplete,
                "restore the remaining live keys of an incomplete snapshot");
@@ -92,6 +93,8 @@ int restore_snapshot(const Command& command, const CLI::App& app, const RestoreO
     throw Failure{kBadArguments, "name the node: --config FILE, or --name and --data-dir"};
   if (options.mark_compacted != (options.bump_revision > 0))
     throw Failure{kBadArguments, "--bump-revision and --mark-compacted are given together, or neither is"};
+  if (std::error_code ignored; std::filesystem::is_directory(options.path, ignored))
+    return restore_cluster(command, options);
   const server::Config config = configuration(options);
   const auto status = status_of(options.path, !options.skip_hash_check);
   if (!status.flaw.empty() && !options.incomplete)

@@ -56,6 +56,7 @@ EXAMPLES
   quorate dev --nodes 5 --data five --port 3379
   quorate dev --nodes 3 --protocol paxos --data with-paxos
   quorate dev --model zookeeper --data zk
+  quorate dev --model consul --data services
   quorate dev --tls --data with-tls --port 4379)";
 
 struct Status {
@@ -141,7 +142,9 @@ class Dev {
   std::expected<void, std::string> prepare_probes() {
     std::shared_ptr<tls::Context> tls;
     if (plan_.tls) {
-      if (auto made = tls::self_signed(plan_.tls_directory(), {"127.0.0.1", "localhost"}); !made)
+      std::vector<std::string> hosts{"127.0.0.1", "localhost"};
+      for (std::size_t n = 2; n <= plan_.nodes.size(); ++n) hosts.push_back(fmt::format("127.0.0.{}", n));
+      if (auto made = tls::self_signed(plan_.tls_directory(), hosts); !made)
         return std::unexpected(made.error());
       tls::Settings settings;
       settings.ca = plan_.certificate();
@@ -204,6 +207,11 @@ class Dev {
     if (plan_.model == "zookeeper") {
       fmt::print("try\n  {}{} znode create /greeting hello\n  zkCli.sh -server {} get /greeting\n\n",
                  program_as_typed(), where, plan_.endpoints());
+    } else if (plan_.model == "consul") {
+      fmt::print(
+          "try\n  {}{} service register --name web --port 8080\n  dig @127.0.0.1 -p {} web.service.consul "
+          "SRV\n\n",
+          program_as_typed(), where, plan_.nodes.front().dns);
     } else {
       fmt::print("try\n  {}{} put greeting hello\n  ETCDCTL_API=3 etcdctl{} get greeting\n\n",
                  program_as_typed(), where, where);
@@ -348,10 +356,14 @@ int dev(std::vector<std::string> args) {
       ->type_name("NAME");
   app.add_option("--data", options.directory, "data directory (data)")->type_name("DIR");
   app.add_option("--port", options.port,
-                 "the first client port, P (2379, or ZooKeeper's 2181); the others follow at P+20000 and "
-                 "P+30000, or where a port is free")
+                 "the first client port, P (2379; ZooKeeper's 2181, Consul's 8500); the others follow at "
+                 "P+20000 and P+30000, or where a port is free")
       ->check(CLI::Range(1, 65535))
       ->type_name("P");
+  app.add_option("--dns-port", options.dns_port, "with --model consul: the first port for DNS (8600)")
+      ->check(CLI::Range(1, 65535))
+      ->type_name("P");
+  app.add_flag("--verifiable", options.verifiable, "keep a log that outsiders can verify, from now on");
   app.add_flag("--tls", options.tls,
                "use TLS for clients and peers, with a generated certificate in DIR/tls/cert.pem");
   if (const auto ended = ended_by_words(app, std::move(args))) return *ended;

@@ -100,6 +100,7 @@ std::expected<DevPlan, std::string> read_cluster_file(const std::string& directo
     const auto root = boost::json::parse(text.str());
     plan.protocol = std::string(root.at("protocol").as_string());
     plan.tls = root.as_object().contains("cacert");
+    plan.verifiable = root.as_object().contains("verifiable");
     if (const auto* model = root.as_object().if_contains("model"))
       plan.model = std::string(model->as_string());
     for (const auto& node : root.at("nodes").as_array()) {
@@ -108,6 +109,7 @@ std::expected<DevPlan, std::string> read_cluster_file(const std::string& directo
                             .client = port_of(node.at("client")),
                             .peer = port_of(node.at("peer")),
                             .data = std::string(node.at("data").as_string())});
+      if (const auto* dns = node.as_object().if_contains("dns")) plan.nodes.back().dns = port_of(*dns);
     }
   } catch (const std::exception& error) {
     return std::unexpected(plan.cluster_file() + " is damaged (" + error.what() +
@@ -116,7 +118,9 @@ std::expected<DevPlan, std::string> read_cluster_file(const std::string& directo
   return plan;
 }
 
-std::uint16_t usual_port(const std::string& model) { return model == "zookeeper" ? 2181 : 2379; }
+std::uint16_t usual_port(const std::string& model) {
+  return model == "zookeeper" ? 2181 : model == "consul" ? 8500 : 2379;
+}
 
 std::string lock_file(const std::string& directory) { return directory + "/dev.lock"; }
 
@@ -176,6 +180,7 @@ std::expected<DevPlan, std::string> make_plan(const DevOptions& options) {
     if (!protocol) return std::unexpected(protocol.error());
     plan->nodes.resize(options.nodes == 0 ? (*protocol)->nodes_for(1) : options.nodes);
   }
+  plan->verifiable = plan->verifiable || options.verifiable;
   Ports ports;
   for (std::size_t i = 0; i < plan->nodes.size(); ++i) {
     DevNode& node = plan->nodes[i];
@@ -198,6 +203,16 @@ std::expected<DevPlan, std::string> make_plan(const DevOptions& options) {
       plan->moved.push_back(
           fmt::format("port {} is taken, so n{} listens for peers on {}", wanted, node.id, node.peer));
   }
+  if (options.dns_port != 0 && plan->model != "consul")
+    return std::unexpected("--dns-port is for --model consul");
+  for (std::size_t i = 0; i < plan->nodes.size() && plan->model == "consul"; ++i) {
+    DevNode& node = plan->nodes[i];
+    const std::uint32_t usual = usual_client_port(options.dns_port == 0 ? 8600 : options.dns_port, i);
+    const std::uint32_t wanted = node.dns != 0 && options.dns_port == 0 ? node.dns : usual;
+    node.dns = ports.take(wanted);
+    if (node.dns != wanted && wanted <= 65535)
+      plan->moved.push_back(fmt::format("port {} is taken, so n{} has DNS on {}", wanted, node.id, node.dns));
+  }
   for (const auto& node : plan->nodes) {
     if (node.client == 0 || node.peer == 0) return std::unexpected("no free port on 127.0.0.1");
   }
@@ -210,9 +225,11 @@ std::expected<void, std::string> write_cluster_file(const DevPlan& plan) {
     text += fmt::format(R"({}{{"id":{},"pid":{},"client":"{}","peer":"{}","data":{}}})",
                         node.id == 1 ? "" : ",", node.id, node.pid, local(node.client), local(node.peer),
                         boost::json::serialize(boost::json::string(node.data)));
+    if (node.dns != 0) text.insert(text.size() - 1, fmt::format(R"(,"dns":"{}")", local(node.dns)));
   }
   text += fmt::format("],\"protocol\":\"{}\"", plan.protocol);
   if (plan.model != "etcd") text += fmt::format(",\"model\":\"{}\"", plan.model);
+  if (plan.verifiable) text += ",\"verifiable\":true";
   if (plan.tls)
     text += ",\"cacert\":" + boost::json::serialize(boost::json::string(absolute(plan.certificate())));
   text += "}\n";
@@ -251,12 +268,15 @@ std::string node_configuration(const DevPlan& plan, const DevNode& node) {
   const std::string peer_tls = plan.tls ? "\n[node.tls]\n" + certificate : "";
   const std::string client_tls =
       plan.tls ? "\n[keyspace.tls]\n" + certificate + "require_certificate = false\n" : "";
+  const std::string dns =
+      node.dns == 0 ? "" : fmt::format("\n[keyspace.consul]\nlisten_dns = \"{}\"\n", local(node.dns));
   return fmt::format(
       "# Written by `quorate dev`, anew at every start. One node by itself: quorate serve --config THIS "
       "FILE\n"
-      "cluster = \"dev\"\n\n[node]\nid = {}\ndata = {}\npeers = [{}]\n{}\n"
+      "cluster = \"dev\"\n\n[node]\nid = {}\ndata = {}\npeers = [{}]\nhost = \"127.0.0.{}\"\n{}\n"
       "[[keyspace]]\nname = \"default\"\nprotocol = \"{}\"\nmodel = \"{}\"\nlisten = \"{}\"\n{}",
-      node.id, quoted(node.data), peers, peer_tls, plan.protocol, plan.model, local(node.client), client_tls);
+      node.id, quoted(node.data), peers, node.id, peer_tls, plan.protocol, plan.model, local(node.client),
+      (plan.verifiable ? "verifiable = true\n" : "") + client_tls + dns);
 }
 
 }  // namespace quorate::cli

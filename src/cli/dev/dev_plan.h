@@ -14,7 +14,8 @@ struct DevNode {
   int pid = 0;               // 0: not running
   std::uint16_t client = 0;  // ports of 127.0.0.1
   std::uint16_t peer = 0;
-  std::string data;  // DIR/n1, from the root
+  std::string data;       // DIR/n1, from the root
+  std::uint16_t dns = 0;  // with Consul's model
 };
 
 struct DevPlan {
@@ -22,6 +23,7 @@ struct DevPlan {
   std::string protocol;
   std::string model = "etcd";
   bool tls = false;
+  bool verifiable = false;
   std::vector<DevNode> nodes;
   std::vector<std::string> moved;  // what to tell of nodes that listen elsewhere than they were asked to
 
@@ -37,8 +39,10 @@ struct DevOptions {
   std::string protocol{};  // empty: as found, or raft
   std::string model{};     // empty: as found, or etcd
   std::string directory = "data";
-  std::uint16_t port = 0;  // 0: as found, or usual_port()
-  bool tls = false;        // false: as found
+  std::uint16_t port = 0;      // 0: as found, or usual_port()
+  bool tls = false;            // false: as found
+  std::uint16_t dns_port = 0;  // 0: as found, or 8600
+  bool verifiable = false;     // likewise
 };
 
 // That clients of the model know by heart.

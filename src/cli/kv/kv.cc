@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cli/kv/kv_options.h"
+#include "cli/proof/proof.h"
 #include "cli/text/printers.h"
 #include "cli/verbs.h"
 #include "client/etcd.h"
@@ -76,10 +77,16 @@ int put(std::vector<std::string> args) {
   quorate put greeting --ignore-value --lease 0 only detach the lease)");
   PutOptions options;
   options.define(command.app());
+  std::string receipt;
+  const auto* receipted = command.app()
+                              .add_option("--receipt", receipt, "write a proof of it, for quorate verify")
+                              ->type_name("FILE");
   return command.run(std::move(args), [&] {
     const auto request = options.request(value_from_input);
-    print(
-        show(expect(command.connect()->call(client::rpc::put, request)), {command.format(), command.hex()}));
+    const auto response = receipted->count() != 0
+                              ? put_with_receipt(command, request, receipt)
+                              : expect(command.connect()->call(client::rpc::put, request));
+    print(show(response, {command.format(), command.hex()}));
     return kOk;
   });
 }

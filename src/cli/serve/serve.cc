@@ -44,6 +44,9 @@ const char* const notes = R"(A CONFIGURATION FILE
   [keyspace.tls]                     # optional, and [node.tls] for links between nodes: certificate, key, ca
   docs/guide/configuration.md tells every key and every flag, docs/guide/tls.md how to make certificates.
 
+ONE MORE MACHINE, WITHOUT A FILE
+  quorate serve --join HOST:PORT --data DIR --token TOKEN      `quorate serve --join --help` tells more
+
 ENVIRONMENT
   Each of etcd's flags has its variable: --data-dir is ETCD_DATA_DIR. A flag overrides its variable.
 
@@ -203,7 +206,10 @@ class Serve {
 
 }  // namespace
 
-int serve(std::vector<std::string> args) { return Serve().run(args); }
+int serve(std::vector<std::string> args) {
+  const auto joins = [](const std::string& word) { return word == "--join" || word.starts_with("--join="); };
+  return std::ranges::any_of(args, joins) ? serve_joined(std::move(args)) : Serve().run(args);
+}
 int serve_as_etcd(const std::vector<std::string>& args) { return Serve().run_as_etcd(args); }
 bool told_by_environment() { return Serve().told_by_environment(); }
 
