@@ -12,13 +12,13 @@ from members import Member, Site, leader_of
 
 
 class Database:
-    def __init__(self, site: Site, name: str, store: dict[str, str]) -> None:
+    def __init__(self, site: Site, name: str, store: dict[str, str], kind: str = 'etcd3') -> None:
         self.port, self.home = free_port(), site.folder / name
         self.programs = max(Path('/usr/lib/postgresql').glob('*/bin'))
         api, address = f'127.0.0.1:{free_port()}', f'127.0.0.1:{self.port}'
         self.home.mkdir()
         (self.home / 'patroni.yml').write_text(json.dumps({
-            'scope': 'pair', 'namespace': '/patroni/', 'name': name, 'etcd3': store, 'watchdog': {'mode': 'off'},
+            'scope': 'pair', 'namespace': '/patroni/', 'name': name, kind: store, 'watchdog': {'mode': 'off'},
             'restapi': {'listen': api, 'connect_address': api},
             'bootstrap': {'dcs': {'ttl': 20, 'loop_wait': 2, 'retry_timeout': 8}, 'initdb': ['no-sync']},
             'postgresql': {'listen': address, 'connect_address': address, 'data_dir': str(self.home / 'data'),

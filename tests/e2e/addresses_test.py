@@ -74,7 +74,8 @@ def discovery_is_ignored_once_there_is_data() -> None:
         stop(members[1].process)
         flags = ['--discovery-srv=example.test', '--listen-client-urls', f'http://{members[1].client}',
                  '--listen-peer-urls', members[1].peer]
-        assert 'name the members' in execute(QUORATE, '--data-dir', site.folder / 'empty', *flags, fails=True)
+        assert 'does not go together' in execute(QUORATE, '--data-dir', site.folder / 'empty', *flags,
+                                                 f'--initial-cluster=default={members[1].peer}', fails=True)
         assert '--discovery-srv changes nothing' in serve(site, '--data-dir', members[1].data, *flags)[1]
         assert Gateway(members[1].client, 30).get('k') == 'v'
 

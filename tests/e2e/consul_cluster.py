@@ -99,9 +99,11 @@ class Node(Agent):
         self.process.kill()
         self.process.wait()
 
+    def metrics(self) -> list[str]:
+        return self.call('GET', 'agent/metrics?format=prometheus').text.splitlines()
+
     def metric(self, name: str) -> float:
-        lines = self.call('GET', 'agent/metrics?format=prometheus').text.splitlines()
-        return float(next(line for line in lines if line.startswith(name + ' ')).split()[1])
+        return float(next(line for line in self.metrics() if line.startswith(name + ' ')).split()[1])
 
 
 class Agents:

@@ -15,10 +15,11 @@ from pathlib import Path
 from typing import Any
 
 from certificates import Folder
-from cluster import QUORATE, Cluster, dev_port, run, stop, wait_for
+from cluster import QUORATE, Cluster, dev_port, free_port, run, stop, wait_for
 from consul_cluster import Agent, Agents, Node, answer_of
 
 ACL = '[keyspace.consul.acl]\ndefault_policy = "deny"\ninitial_management_token = "root"\n'
+THREE_ALIVE = 'quorate_pool_nodes{state="alive"} 3'
 
 
 def quorate(*words: str | Path, given: str = '') -> 'subprocess.CompletedProcess[str]':
@@ -102,6 +103,20 @@ def locks_services_and_indexes_outlast_the_leader() -> None:
             assert list(leader.get('agent/services')) == ['stays']
             assert leader.get('kv/lock')[0]['Session'] == session
             assert len({node.call('GET', 'health/service/web').index for node in nodes}) == 1
+
+
+def a_dead_node_fails_its_services_and_loses_its_locks() -> None:
+    with Agents(3) as agents:
+        first, _, dead = agents.start()
+        dead.put('agent/service/register', {'Name': 'web'})
+        assert dead.put(f"kv/lock?acquire={dead.put('session/create')['ID']}") is True
+        wait_for('the nodes to watch each other', lambda: all(THREE_ALIVE in node.metrics() for node in agents.nodes), 120)
+        dead.kill()
+        wait_for('its services to fail', lambda: ids(first, 'web?passing') == [], 120)
+        assert ids(first, 'web') == ['web'] and 'Session' not in first.get('kv/lock')[0]
+        wait_for('the metrics to tell', lambda: 'quorate_pool_keyspaces{state="short"} 2' in first.metrics())
+        agents.start()
+        wait_for('its services to pass', lambda: ids(first, 'web?passing') == ['web'], 120)
 
 
 def a_dead_server_is_replaced() -> None:
@@ -276,6 +291,21 @@ def keys_are_imported_and_a_snapshot_is_restored() -> None:
         assert (again.body, again.index) == (keys.body, keys.index) and ids(restored, 'web?passing') == ['web']
 
 
+def its_log_can_be_audited() -> None:
+    with Agents() as agents:
+        pages, config, keys = Agent(free_port()), agents.nodes[0].config, agents.folder / 'keys'
+        at = f'127.0.0.1:{pages.port}'
+        config.write_text(config.read_text().replace('heartbeat', f'verifiable = true\nlisten_metrics = "{at}"\nheartbeat'))
+        [node] = agents.start()
+        wait_for('the keys', lambda: pages.call('GET', '/log/keys').status == 200)
+        keys.write_bytes(pages.call('GET', '/log/keys').body)
+        before = int(pages.call('GET', '/log/checkpoint').text.split()[1])
+        node.put('kv/k', 'v')
+        assert int(pages.call('GET', '/log/checkpoint').text.split()[1]) > before
+        done = quorate('audit', '--keys', keys, '--once', '--endpoints', at)
+        assert done.returncode == 0, done
+
+
 def the_api_is_served_over_tls() -> None:
     with Agents(more='[keyspace.tls]\ncertificate = "server.pem"\nkey = "server.key"') as agents:
         folder = Folder(str(agents.folder))
@@ -291,9 +321,10 @@ def the_api_is_served_over_tls() -> None:
 
 
 TESTS = [dev_starts_three_agents, a_watch_wakes_only_when_its_answer_changes, locks_services_and_indexes_outlast_the_leader,
+         a_dead_node_fails_its_services_and_loses_its_locks,
          a_dead_server_is_replaced, without_a_quorum_only_stale_reads_are_answered, sessions_and_ttl_checks_expire,
          the_agent_runs_its_checks_and_reads_its_files, a_token_has_the_rights_of_its_policies, bad_requests_get_a_sentence,
-         keys_are_imported_and_a_snapshot_is_restored, the_api_is_served_over_tls]
+         keys_are_imported_and_a_snapshot_is_restored, its_log_can_be_audited, the_api_is_served_over_tls]
 
 if __name__ == '__main__':
     sys.exit(run([test for test in TESTS if all(word in test.__name__ for word in sys.argv[1:])]))

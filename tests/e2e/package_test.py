@@ -9,7 +9,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from cluster import ROOT, run
+from cluster import ROOT, Cluster, run, wait_for
 
 BUILD = os.environ.get('QUORATE_BUILD', os.path.join(ROOT, 'build', 'release'))
 TEMPORARY = tempfile.mkdtemp(prefix='package-')
@@ -42,6 +42,16 @@ def the_example_passes_in_the_simulator() -> None:
 def the_example_of_release_0_1_counts_and_the_new_one_takes_over_its_data() -> None:
     counts(built('tests/fixtures/release-0.1-counter'), 'old')
     counts(built('examples/counter'), 'old', start=42)
+
+
+def the_signing_client_builds_against_the_installed_package() -> None:
+    program = built('examples/signed_client') + '/signed_client'
+    cluster = Cluster(TEMPORARY + '/pbft', '--protocol', 'pbft')
+    try:
+        words = [program, ','.join(cluster.endpoints()), 'greeting', 'hello']
+        wait_for('a signed put', lambda: subprocess.run(words, text=True, capture_output=True, timeout=60).stdout == 'hello\n', 60)
+    finally:
+        cluster.end()
 
 
 def the_package_needs_no_library_of_the_server() -> None:
@@ -156,6 +166,7 @@ def main():
         return run([the_example_builds_against_the_installed_package_and_counts,
                     the_example_passes_in_the_simulator,
                     the_example_of_release_0_1_counts_and_the_new_one_takes_over_its_data,
+                    the_signing_client_builds_against_the_installed_package,
                     the_package_needs_no_library_of_the_server,
                     the_installed_headers_are_complete_and_hold_no_new_test_double,
                     the_installed_headers_offer_the_names_of_each_release,

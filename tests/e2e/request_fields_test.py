@@ -36,6 +36,15 @@ TESTED_ELSEWHERE = {
     'SubmitRequest.name': 'tests/e2e/proxy_test.py lies_are_outvoted',
     'SnapshotPartRequest.name': 'tests/e2e/proxy_test.py a_snapshot_is_agreed_under_load',
     'SnapshotPartRequest.part': 'tests/e2e/proxy_test.py a_snapshot_is_agreed_under_load',
+    **dict.fromkeys(('PoolChangeRequest.create', 'PoolChangeRequest.amend', 'PoolChangeRequest.drop', 'PoolCreate.name',
+                     'PoolCreate.model', 'PoolCreate.port', 'PoolCreate.protocol', 'PoolCreate.replicas', 'PoolCreate.settings',
+                     'PoolAmend.name', 'PoolAmend.protocol'), 'tests/e2e/pool_test.py keyspaces_are_created_changed_and_dropped'),
+    **dict.fromkeys(('PoolChangeRequest.drain', 'PoolChangeRequest.resume', 'PoolChangeRequest.remove'),
+                    'tests/e2e/pool_test.py keyspaces_move_away_and_back'),
+    **dict.fromkeys(('PoolAmend.pin', 'PoolAmend.replicas'), 'tests/e2e/pool_access_test.py etcds_flags_keep_their_members'),
+    'PoolChangeRequest.token': 'tests/e2e/pool_access_test.py only_the_token_lets_a_node_in',
+    'PoolSurveyRequest.keyspace': 'tests/e2e/pool_test.py a_dev_cluster_serves_a_new_keyspace',
+    'PoolSurveyRequest.for_backup': 'tests/e2e/pool_access_test.py a_whole_cluster_is_saved_and_restored',
 }
 NOT_AT_ETCD = {
     'AuthUserAddRequest.hashedPassword': 'etcd drops it, and the user gets the empty password',
