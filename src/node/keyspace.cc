@@ -90,7 +90,10 @@ void Keyspace::start() {
   enter([this](Env& env) { replica_->start(env); });
 }
 
+// A leader may ignore a call for votes, but the caller needs its heartbeats. Frames that come right after it
+// fell asleep answer its last ones.
 void Keyspace::receive(NodeId from, const Bytes& frame) {
+  if (asleep() && leader() == self() && nap_->slept() > settings().election_timeout / 3) wake();
   enter([this, from, frame](Env& env) { replica_->receive(env, from, frame); });
 }
 

@@ -25,9 +25,11 @@ class Nap {
   [[nodiscard]] bool is_set(TimerId id) const { return timers_.contains(id); }
 
   [[nodiscard]] bool asleep() const { return asleep_; }
+  [[nodiscard]] Duration slept() const { return io_->env().now - asleep_since_; }
   void sleep() {
     asleep_ = true;
     const Instant now = io_->env().now;
+    asleep_since_ = now;
     for (auto& [id, timer] : timers_) {
       timer.left = timer.at - now;
       io_->cancel_timer(group_, id);
@@ -53,6 +55,7 @@ class Nap {
   KeyspaceId group_;
   std::map<TimerId, Timer> timers_;
   bool asleep_ = false;
+  Instant asleep_since_;
 };
 
 }  // namespace quorate::node

@@ -27,7 +27,8 @@ class Run {
   ~Run() { scene_.kernel.end_processes(); }  // what waits for a node tells clients and operators
 
   Result play() {
-    for (const auto act : {&Run::storm, &Run::come_to_rest, &Run::sleep_and_wake, &Run::kill_a_leader}) {
+    for (const auto act : {&Run::storm, &Run::come_to_rest, &Run::sleep_and_wake, &Run::lose_the_links_of_one,
+                           &Run::kill_a_leader}) {
       if (!scene_.failed()) (this->*act)();
     }
     if (!scene_.failed()) clients_.judge();
@@ -115,6 +116,23 @@ class Run {
     scene_.run_for(1s);
     expect("sleep", [this] { return awake(scene_); }, to_sleep);
     scene_.judge.forbid_elections(false);
+  }
+
+  // Too briefly for the pulse. The followers wake, and their word of that to the leader is lost.
+  void lose_the_links_of_one() {
+    Resident& victim = *scene_.any_that_runs();
+    const std::uint32_t slot = victim.machine().slot();
+    constexpr std::uint64_t wall = UINT64_MAX;
+    scene_.kernel.network.build(wall,
+                                [slot](std::uint32_t from, std::uint32_t /*to*/) { return from == slot; });
+    for (const auto& other : scene_.residents) {
+      if (other->runs() && other.get() != &victim) victim.machine().node().disconnected(other->id());
+    }
+    victim.machine().settle();
+    scene_.run_for(20ms);
+    scene_.kernel.network.pull_down(wall);
+    scene_.run_for(3s);
+    expect("sleep", [this] { return awake(scene_); }, to_sleep);
   }
 
   // No client asks, so only the loss of the link can wake them.
