@@ -275,6 +275,9 @@ NodeId Swim::next_target(Env& env) {
 void Swim::on(Env& env, NodeId from, const Ping& m, Out& out) {
   apply_all(env, m.updates, out);
   out.send(from, Ack{m.number, updates(from)});
+  // The news of it may have come before it was admitted.
+  if (settings_.admits && settings_.admits(from) && !peers_.contains(from))
+    out.send(from, Everything{true, everything()});
 }
 
 void Swim::on(Env& env, NodeId from, const PingRequest& m, Out& out) {

@@ -94,6 +94,31 @@ TEST(Swim, NobodyElseRaisesAnIncarnation) {
   EXPECT_THAT(watcher.told_, testing::ElementsAre(7));
 }
 
+TEST(Swim, ANodeWhoseNewsCameBeforeItsAdmissionIsAskedAgain) {
+  const NodeId self(1);
+  const NodeId newcomer(2);
+  bool admitted = false;
+  Rng rng(1);
+  Env env{Instant(1h), rng};
+  Swim node({.self = self, .members = {self}, .admits = [&](NodeId /*node*/) { return admitted; }}, {});
+  Swim::Out out;
+  node.start(env, out);
+  const auto asks = [&](const Message& message) {
+    (void)out.take();
+    node.step(env, Receive<Message>{newcomer, message}, out);
+    return std::ranges::any_of(out.take(), [](const auto& effect) {
+      const auto* send = std::get_if<Send<Bytes>>(&effect);
+      return send != nullptr && std::holds_alternative<Everything>(*codec::decode<Message>(send->message));
+    });
+  };
+  const Update news{newcomer, Standing::alive, 1, {}, {}};
+  EXPECT_FALSE(asks(Ping{1, {news}}));
+  admitted = true;
+  EXPECT_TRUE(asks(Ping{2, {}}));
+  EXPECT_FALSE(asks(Everything{false, {news}}));
+  EXPECT_FALSE(asks(Ping{3, {}}));
+}
+
 // Its refutation is told so often, and may be lost each time.
 TEST(Swim, WhoeverTakesANodeForDeadHearsFromItThatItLives) {
   const NodeId self(1);
