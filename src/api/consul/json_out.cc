@@ -3,28 +3,9 @@
 #include <fmt/format.h>
 
 #include "api/consul/filter.h"
+#include "core/utf8.h"
 
 namespace quorate::api::consul {
-namespace {
-
-// The length of the character that begins the text, which is not ASCII; 0 if it is no UTF-8 (RFC 3629 §4).
-std::size_t character_length(std::string_view text) {
-  const auto byte = [text](std::size_t i) {
-    return i < text.size() ? static_cast<unsigned char>(text[i]) : 0U;
-  };
-  const unsigned first = byte(0);
-  if (first < 0xc2 || first > 0xf4) return 0;
-  const unsigned low = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80;
-  const unsigned high = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : 0xbf;
-  if (byte(1) < low || byte(1) > high) return 0;
-  const std::size_t length = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-  for (std::size_t i = 2; i < length; ++i) {
-    if ((byte(i) & 0xc0U) != 0x80) return 0;
-  }
-  return length;
-}
-
-}  // namespace
 
 void Json::separate() {
   if (out_.empty()) return;
@@ -56,7 +37,7 @@ Json& Json::value(std::string_view text) {
   for (const char* at = done; at != text.end();) {
     const auto c = static_cast<unsigned char>(*at);
     const bool plain = c >= ' ' && c < 0x80 && c != '"' && c != '\\' && c != '<' && c != '>' && c != '&';
-    if (const std::size_t length = plain ? 1 : character_length({at, text.end()}); length != 0) {
+    if (const std::size_t length = plain ? 1 : c < 0x80 ? 0 : utf8_length({at, text.end()}); length != 0) {
       at += length;
       continue;
     }

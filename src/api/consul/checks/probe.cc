@@ -7,6 +7,7 @@
 
 #include "api/consul/checks/grpc_dialogue.h"
 #include "api/consul/checks/http_dialogue.h"
+#include "core/utf8.h"
 
 namespace quorate::api::checks {
 namespace {
@@ -154,28 +155,12 @@ class Probe : public std::enable_shared_from_this<Probe> {
   Pending visit_;
 };
 
-// Of the well-formed character at the front (Unicode, table 3-7); 0: there is none.
-std::size_t character_size(std::string_view bytes) {
-  const auto at = [&](std::size_t i) { return i < bytes.size() ? static_cast<unsigned char>(bytes[i]) : 0U; };
-  const unsigned lead = at(0);
-  if (lead < 0x80) return 1;
-  if (lead < 0xc2 || lead > 0xf4) return 0;
-  const unsigned low = lead == 0xe0 ? 0xa0 : lead == 0xf0 ? 0x90 : 0x80;
-  const unsigned high = lead == 0xed ? 0x9f : lead == 0xf4 ? 0x8f : 0xbf;
-  if (at(1) < low || at(1) > high) return 0;
-  const std::size_t size = lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
-  for (std::size_t i = 2; i < size; ++i) {
-    if ((at(i) & 0xc0U) != 0x80) return 0;
-  }
-  return size;
-}
-
 }  // namespace
 
 std::string as_utf8(std::string_view bytes) {
   std::string text;
   while (!bytes.empty()) {
-    const std::size_t size = character_size(bytes);
+    const std::size_t size = utf8_length(bytes);
     text += size == 0 ? std::string_view("\uFFFD") : bytes.substr(0, size);
     bytes.remove_prefix(std::max<std::size_t>(size, 1));
   }
