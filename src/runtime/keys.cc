@@ -36,7 +36,8 @@ NodeId member_id(std::string_view text) {
   return error == std::errc() && end == text.end() ? id : NodeId();
 }
 
-// For the owner alone, and whole or not at all.
+}  // namespace
+
 std::expected<void, std::string> write_private(const std::string& directory, const char* name,
                                                const std::string& text) {
   const std::string path = directory + name;
@@ -51,8 +52,6 @@ std::expected<void, std::string> write_private(const std::string& directory, con
     return std::unexpected(synced.error().what);
   return {};
 }
-
-}  // namespace
 
 std::string key_text(const std::string& key) { return boost::algorithm::hex_lower(key); }
 

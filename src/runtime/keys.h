@@ -17,6 +17,9 @@ namespace quorate::runtime {
 // The key of the node in this directory; a new one if there is none.
 [[nodiscard]] std::expected<crypto::Key, std::string> own_key(const std::string& directory);
 [[nodiscard]] std::string key_text(const std::string& key);  // as member.keys has it
+// For the owner alone, and whole or not at all. The name begins with a slash.
+[[nodiscard]] std::expected<void, std::string> write_private(const std::string& directory, const char* name,
+                                                             const std::string& text);
 
 class Keys final : public Keyring {
  public:

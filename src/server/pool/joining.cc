@@ -8,7 +8,6 @@
 #include <thread>
 #include <utility>
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 #include <unistd.h>
@@ -33,23 +32,15 @@ using Clock = std::chrono::steady_clock;
 
 constexpr auto time_to_spread = 3s;  // of a new token, to the node that is asked
 
-std::string seed_file(const Config& config) { return config.data + "/pool.seed"; }
+constexpr const char* seed_name = "/pool.seed";
+
+std::string seed_file(const Config& config) { return config.data + seed_name; }
 
 std::optional<Verdict> read_seed(const Config& config) {
   std::ostringstream bytes;
   if (!(bytes << std::ifstream(seed_file(config), std::ios::binary).rdbuf())) return std::nullopt;
   auto verdict = codec::decode<Verdict>(Bytes::adopt(bytes.str()));
   return verdict ? std::optional(*std::move(verdict)) : std::nullopt;
-}
-
-// It is durable before the identity is written, and read only where that is there.
-bool write_seed(const Config& config, const Verdict& verdict) {
-  const Bytes bytes = codec::encode(verdict);
-  const int file = ::open(seed_file(config).c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  if (file < 0) return false;
-  const bool written =
-      ::write(file, bytes.data(), bytes.size()) == static_cast<ssize_t>(bytes.size()) && ::fsync(file) == 0;
-  return ::close(file) == 0 && written && storage::sync_directory_at(config.data);
 }
 
 // Where the cluster is on this machine, the node takes an address of the loopback network for itself. Then
@@ -175,7 +166,9 @@ std::expected<Joined, std::string> join_pool(Config& config, const runtime::Data
   if (!key) return std::unexpected(key.error());
   auto verdict = Applicant(config, key->public_bytes(), dial_tls).run();
   if (!verdict) return std::unexpected(verdict.error());
-  if (!write_seed(config, *verdict)) return std::unexpected(seed_file(config) + " can not be written");
+  // It is durable before the identity is written, and read only where that is there.
+  if (auto kept = runtime::write_private(config.data, seed_name, codec::encode(*verdict).str()); !kept)
+    return std::unexpected(kept.error());
   Joined joined{{}, std::move(verdict->seed)};
   joined.identity.node = cluster::id_of_key(key->public_bytes());
   joined.identity.cluster = verdict->cluster;
