@@ -1,16 +1,16 @@
 # One run of a keyspace. The installed library has it, so it must not need the server's models or command line.
 quorate_library(world
   SOURCES
-    faults/ambush.cc faults/ambush_hunt.cc faults/damaged_frame.cc faults/disk_faults.cc faults/faults.cc
-    faults/lasting_partition.cc faults/lies.cc faults/newer_version.cc
+    faults/ambush.cc faults/ambush_hunt.cc faults/damaged_frame.cc faults/disk_faults.cc faults/disk_strikes.cc
+    faults/faults.cc faults/injector.cc faults/lasting_partition.cc faults/lies.cc faults/machine_faults.cc
+    faults/network_faults.cc faults/newer_version.cc faults/plan.cc faults/supervisor.cc
     judges/acceptor_judge.cc judges/certificate_judge.cc judges/checks.cc judges/durable_shadow.cc judges/patience.cc
     judges/log_judge.cc judges/protocol_judge.cc judges/read_judge.cc judges/skeptic.cc
     kernel/faulty_drive.cc kernel/kernel.cc kernel/machine.cc kernel/network.cc kernel/simulated_io.cc
     trace/trace.cc
     workloads/clients.cc workloads/register_model.cc workloads/register_workload.cc
-    world/keyspace_run.cc world/node.cc world/node_trace.cc world/world.cc world/world_byzantine.cc
-    world/world_disks.cc world/world_faults.cc world/world_majority.cc world/world_neighbours.cc
-    world/world_operators.cc world/world_recovery.cc world/world_together.cc world/world_trial.cc
+    world/aims.cc world/byzantine_limits.cc world/damaged_majority.cc world/keyspace_run.cc world/neighbours.cc
+    world/node.cc world/node_trace.cc world/operators.cc world/recovery.cc world/trial.cc world/tuning.cc world/world.cc
   DEPENDS quorate_core quorate_crypto quorate_storage quorate_net quorate_node_core quorate_check fmt::fmt PkgConfig::xxhash)
 quorate_library(sim
   SOURCES

@@ -84,6 +84,12 @@ bool destructive(FaultKind kind) {
 }
 bool beyond_promise(FaultKind kind) { return kind >= FaultKind::wild_clock; }
 bool is_ambush(FaultKind kind) { return kind >= FaultKind::leader_hunt && kind <= FaultKind::deaf_leader; }
+bool of_the_network(FaultKind kind) {
+  return kind <= FaultKind::isolation || kind == FaultKind::undetected_corruption;
+}
+bool aims_at_members(FaultKind kind) {
+  return kind >= FaultKind::membership && kind <= FaultKind::snapshot_cut;
+}
 
 FaultSet FaultSet::usual() {
   FaultSet set;

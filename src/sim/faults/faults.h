@@ -77,6 +77,9 @@ std::string_view describe(FaultKind kind);
 [[nodiscard]] bool destructive(FaultKind kind);
 [[nodiscard]] bool beyond_promise(FaultKind kind);
 [[nodiscard]] bool is_ambush(FaultKind kind);
+[[nodiscard]] bool of_the_network(FaultKind kind);
+// Only who knows the members and the leaders of a keyspace can do it.
+[[nodiscard]] bool aims_at_members(FaultKind kind);
 
 class FaultSet {
  public:

@@ -39,10 +39,11 @@ struct Kernel {
   Network network;
   std::vector<std::unique_ptr<Machine>> machines;
   Trace* trace;
-  Verdict verdict;           // of what is judged below the groups
-  bool handshakes = false;   // nodes compare their keyspaces before they take each other's frames
-  bool halts = false;        // a process said that it must stop, and nobody looked after it yet
-  std::uint64_t stamps = 0;  // of processes and timers
+  Verdict verdict;                   // of what is judged below the groups
+  bool handshakes = false;           // nodes compare their keyspaces before they take each other's frames
+  bool halts = false;                // a process said that it must stop, and nobody looked after it yet
+  std::uint32_t losing_answers = 0;  // so many faults keep answers from reaching operators
+  std::uint64_t stamps = 0;          // of processes and timers
   std::uint64_t hash = 0xcbf29ce484222325U;  // of all that happened
 };
 

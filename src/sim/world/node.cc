@@ -234,7 +234,7 @@ void Node::sends(NodeId to, Bytes frame) {
   stage_->checks.sends(id(), to, frame);
   const auto stamp = stage_->reads.stamp(slot(), target, now());
   if (stage_->ambushes != nullptr && stage_->ambushes->sends(*this, target, frame, stamp)) return;
-  if (stage_->losing_answers != 0 && frame_is<replica::ForwardAnswer>(frame)) return;
+  if (stage_->kernel.losing_answers != 0 && frame_is<replica::ForwardAnswer>(frame)) return;
   if (stage_->chunk_sent && frame_is<replica::SnapshotChunk>(frame)) stage_->chunk_sent(slot(), target);
   if (!runs_newer_) return transmit(target, std::move(frame), stamp);
   transmit(target, newer::extend_variant(frame), stamp);

@@ -38,6 +38,7 @@ class Node final : private Tenant {
   [[nodiscard]] NodeId id() const { return machine_->id(); }
   [[nodiscard]] std::uint32_t slot() const { return machine_->slot(); }
   [[nodiscard]] bool up() const { return machine_->up(); }
+  [[nodiscard]] bool gone() const { return machine_->gone(); }
   [[nodiscard]] bool paused() const { return machine_->paused(); }
   [[nodiscard]] bool halted() const { return machine_->halted().has_value(); }
   [[nodiscard]] bool dead() const { return machine_->dead(); }

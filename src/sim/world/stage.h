@@ -7,7 +7,6 @@
 
 #include "core/replicated_log.h"
 #include "replica/replica.h"
-#include "sim/faults/coverage.h"
 #include "sim/judges/checks.h"
 #include "sim/judges/patience.h"
 #include "sim/judges/read_judge.h"
@@ -75,9 +74,7 @@ struct Stage {
   std::function<void(std::uint32_t from, std::uint32_t to)> chunk_sent;
   // A change was asked of this node, and members may lie: the operator asks f other voters for the same.
   std::function<void(Node& asked, const std::function<void(Node&)>& ask)> second;
-  Coverage coverage;
-  std::uint32_t losing_answers = 0;  // so many faults keep answers from reaching operators
-  Ambushes* ambushes = nullptr;      // these two aim at the first keyspace only
+  Ambushes* ambushes = nullptr;  // these two aim at the first keyspace only
   Skeptic* skeptic = nullptr;
   Companion* companion = nullptr;  // none where the model has none
   std::uint64_t leaderships = 0;   // how often a node began to lead

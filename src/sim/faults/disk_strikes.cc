@@ -1,5 +1,7 @@
-// What disks do wrong, at an access or at rest.
-#include "sim/world/world.h"
+#include "sim/faults/disk_strikes.h"
+
+#include <algorithm>
+#include <utility>
 
 namespace quorate::sim {
 
@@ -12,15 +14,26 @@ std::uint64_t written(std::string_view contents) {
   const std::size_t last = contents.find_last_not_of('\0');
   return last == std::string_view::npos ? 1 : last + 1;
 }
+
+// What is wrong with a disk, its power supply often is, too: soon behind the fault, where a restart relies on
+// what it finds.
+void power_fails_next(FaultyDrive& drive, DiskFaults::Armed& fault, Rng& rng) {
+  fault.struck = [&drive, struck = std::move(fault.struck), number = fault.number, skip = rng.below(6)] {
+    struck();
+    drive.faults().arm({.kind = DiskFault::power_cut, .skip = skip, .number = number});
+  };
+}
+
 }  // namespace
 
-void World::disk_fault(std::uint32_t number, Node& node, Duration down, Rng& rng) {
-  const Fault& fault = plan_[number];
-  DiskFaults::Armed armed{.number = number, .struck = [this, number] { took_effect(number); }};
+void DiskStrikes::strike(std::uint32_t number, Machine& machine, Duration down, Rng& rng) {
+  const Fault& fault = (*plan_)[number];
+  FaultyDrive& drive = faulty_drive(machine);
+  DiskFaults::Armed armed{.number = number, .struck = [this, number] { plan_->took_effect(number); }};
   // One that waits for its effect begins again soon: the node is back before that.
   const auto restart = [&] {
-    stop_node(node, Survival::cached, "killed",
-              fault.insists ? rng.between(Duration(1ms), Duration(20ms)) : down);
+    supervisor_->stop(machine, Survival::cached, "killed",
+                      fault.insists ? rng.between(Duration(1ms), Duration(20ms)) : down);
   };
   const auto distance = [&rng] {
     return rng.chance(0.5) ? 512 * rng.between(1, 40) : rng.between(1, 20'000);
@@ -51,7 +64,7 @@ void World::disk_fault(std::uint32_t number, Node& node, Duration down, Rng& rng
       armed.kind = DiskFault::failed_sync;
       armed.where = DiskFaults::Armed::Where::directory;
       if (fault.insists || rng.chance(0.5)) restart();
-      if (rng.chance(0.5)) power_fails_next(node, armed, rng);
+      if (rng.chance(0.5)) power_fails_next(drive, armed, rng);
       break;
     case FaultKind::failed_sync:
       armed.kind = DiskFault::failed_sync;
@@ -74,67 +87,59 @@ void World::disk_fault(std::uint32_t number, Node& node, Duration down, Rng& rng
       armed.skip = rng.below(8);
       armed.detail = distance();
       break;
-    default: return damage_at_rest(number, node, down, rng);
+    default: return damage_at_rest(number, machine, down, rng);
   }
-  node.drive().faults().arm(std::move(armed));
+  drive.faults().arm(std::move(armed));
 }
 
-// What is wrong with a disk, its power supply often is, too: soon behind the fault, where a restart relies on
-// what it finds.
-void World::power_fails_next(Node& node, DiskFaults::Armed& fault, Rng& rng) {
-  fault.struck = [&node, struck = std::move(fault.struck), number = fault.number, skip = rng.below(6)] {
-    struck();
-    node.drive().faults().arm({.kind = DiskFault::power_cut, .skip = skip, .number = number});
-  };
-}
-
-void World::damage_at_rest(std::uint32_t number, Node& node, Duration down, Rng& rng) {
-  const Fault& fault = plan_[number];
-  if (fault.kind == FaultKind::bit_flip && !fault.insists && node.up() && rng.chance(0.3)) {
+void DiskStrikes::damage_at_rest(std::uint32_t number, Machine& machine, Duration down, Rng& rng) {
+  const Fault& fault = (*plan_)[number];
+  FaultyDrive& drive = faulty_drive(machine);
+  if (fault.kind == FaultKind::bit_flip && !fault.insists && machine.up() && rng.chance(0.3)) {
     const std::uint64_t skip = rng.below(6);
-    return node.drive().faults().arm({.kind = DiskFault::flipped,
-                                      .skip = skip,
-                                      .detail = rng.next(),
-                                      .number = number,
-                                      .struck = [this, number] { took_effect(number); }});
+    return drive.faults().arm({.kind = DiskFault::flipped,
+                               .skip = skip,
+                               .detail = rng.next(),
+                               .number = number,
+                               .struck = [this, number] { plan_->took_effect(number); }});
   }
   // Of the state's files, where nobody but the process itself reads it. (Drawn apart, so that the other
   // numbers of a seed stay what they were.)
   Rng apart(fault.seed ^ 0x5354'4154'45);
-  if (fault.kind == FaultKind::bit_flip && !companion_ && apart.chance(0.4) &&
-      node.drive().damage_state(draw_state(node, number), apart))
-    return took_effect(number);
-  stop_node(node, Survival::cached, "killed", down);
+  if (fault.kind == FaultKind::bit_flip && targets_->bounds().rots_states && apart.chance(0.4) &&
+      drive.damage_state(targets_->draw_state(machine, fault), apart))
+    return plan_->took_effect(number);
+  supervisor_->stop(machine, Survival::cached, "killed", down);
   if (fault.kind == FaultKind::lost_file && rng.chance(0.3)) {  // the state's directory
-    node.drive().lose_state(draw_state(node, number));
-    return took_effect(number);
+    drive.lose_state(targets_->draw_state(machine, fault));
+    return plan_->took_effect(number);
   }
-  auto files = node.drive().disk().list();
+  auto files = drive.disk().list();
   if (!files || files->empty()) return;
   const std::string name = (*files)[rng.below(files->size())];
   if (fault.kind == FaultKind::lost_file) {
-    node.drive().faults().lies().lost_file(name);
-    if (!node.drive().disk().remove(name) || !node.drive().disk().sync_directory()) return;
-  } else if (const auto size = node.drive().disk().contents(name).size(); size != 0) {
+    drive.faults().lies().lost_file(name);
+    if (!drive.disk().remove(name) || !drive.disk().sync_directory()) return;
+  } else if (const auto size = drive.disk().contents(name).size(); size != 0) {
     // Most of a preallocated file is empty: aim at its front as often as anywhere.
     std::uint64_t reach = rng.chance(0.7) ? std::min<std::uint64_t>(size, 3000) : size;
-    if (options_.damaged_majority) reach = written(node.drive().disk().contents(name));
+    if (targets_->bounds().sure_damage) reach = written(drive.disk().contents(name));
     const std::uint64_t offset = rng.below(reach);
-    Lies& lies = node.drive().faults().lies();
+    Lies& lies = drive.faults().lies();
     if (fault.kind == FaultKind::unreadable_sector) {
       lies.told(Lies::Kind::unreadable);
-      node.drive().disk().spoil(name, offset);
+      drive.disk().spoil(name, offset);
     } else if (fault.kind == FaultKind::misread_sector) {
       lies.told(Lies::Kind::misplaced);
-      node.drive().disk().spoil(name, offset, rng.below(reach));
+      drive.disk().spoil(name, offset, rng.below(reach));
     } else {
       lies.told(Lies::Kind::flip);
-      node.drive().disk().flip_bit(name, offset, static_cast<unsigned>(rng.below(8)));
+      drive.disk().flip_bit(name, offset, static_cast<unsigned>(rng.below(8)));
     }
   } else {
     return;
   }
-  took_effect(number);
+  plan_->took_effect(number);
 }
 
 }  // namespace quorate::sim

@@ -1,89 +1,81 @@
-// What operators do to the cluster of a run.
-#include <algorithm>
+#include "sim/world/operators.h"
 
-#include "sim/world/world.h"
+#include <algorithm>
+#include <utility>
 
 namespace quorate::sim {
 
-namespace {
-using Survival = storage::MemoryDisk::Survival;
-}
-
-// The process ends in order, and another release starts on what is there.
-void World::change_release(std::uint32_t number, bool newer, Rng& rng) {
-  Node& node = *active_[number].node;
-  node.set_newer(newer);
-  stop_node(node, Survival::all, newer ? "upgrade" : "downgrade", rng.between(Duration(1ms), Duration(50ms)));
-}
-
 // Asks again until the membership has the new machine instead of the old one.
-void World::replace(std::uint32_t number) {
-  if (phase_ != Phase::faults) return;
-  Active& active = active_[number];
-  Rng rng(plan_[number].seed + nodes_.size());
-  if (active.node == nullptr) {
-    Node* lost = any_victim(rng);
-    if (lost == nullptr || gone(*lost)) return;
-    active.fresh = add_node();
-    if (active.fresh == nullptr) return;
-    active.node = lost;
-    took_effect(number);
-    stop_node(*lost, Survival::none, "the machine is gone", Duration(0));
-    lost->machine().write_off();
+void Operators::replace(std::uint32_t number) {
+  if (run_->plan.over()) return;
+  Machine*& lost = run_->plan.course(number).machine;
+  Node*& fresh = newcomers_[number];
+  if (lost == nullptr) {
+    Rng rng(run_->plan[number].seed + run_->nodes.size());
+    const Node* victim = victims_->any(*run_, rng);
+    if (victim == nullptr) return;
+    fresh = add_node();
+    if (fresh == nullptr) return;
+    lost = &victim->machine();
+    run_->plan.took_effect(number);
+    supervisor_->stop(*lost, Drive::Survival::none, "the machine is gone", Duration(0));
+    lost->write_off();
   }
   std::vector<Member> members = membership().members;
-  const auto old = std::ranges::find(members, active.node->id(), &Member::id);
+  const auto old = std::ranges::find(members, lost->id(), &Member::id);
   if (old == members.end()) return;
-  *old = {active.fresh->id(), Role::voter, {}};
+  *old = {fresh->id(), Role::voter, {}};
   ask_for(std::move(members));
-  stage_.queue.push(stage_.now + 200ms, {EventKind::again, nobody, 0, number, {}});
+  run_->plan.go_on(200ms, number);
+}
+
+void Operators::bring_newcomer(std::uint32_t number) {
+  newcomers_[number] = add_node();
+  join(number);
 }
 
 // An empty node becomes a learner, or a voter where there are none, so that somebody needs a snapshot.
-void World::join(std::uint32_t number) {
-  const Node* fresh = active_[number].fresh;
+void Operators::join(std::uint32_t number) {
+  const Node* fresh = newcomers_[number];
   std::vector<Member> members = membership().members;
-  if (phase_ != Phase::faults || fresh == nullptr) return;
+  if (run_->plan.over() || fresh == nullptr) return;
   if (std::ranges::find(members, fresh->id(), &Member::id) != members.end()) return;
-  members.push_back({fresh->id(), byzantine_now() ? Role::voter : Role::learner, {}});
+  members.push_back({fresh->id(), run_->byzantine_now() ? Role::voter : Role::learner, {}});
   ask_for(std::move(members));
-  stage_.queue.push(stage_.now + 200ms, {EventKind::again, nobody, 0, number, {}});
+  run_->plan.go_on(200ms, number);
 }
 
-void World::ask_for(std::vector<Member> members) {
+void Operators::ask_for(std::vector<Member> members) {
   std::ranges::sort(members, {}, &Member::id);
-  Node* asked = any_node(rng_, true);
+  Node* asked = any_node(run_->rng, true);
   if (asked == nullptr || asked->paused() || !bearable(members)) return;
   asked->reconfigure(std::move(members));
 }
 
 // True if the nodes whose disks may be damaged are few enough, where they must be.
-bool World::bearable(const std::vector<Member>& members) {
+bool Operators::bearable(const std::vector<Member>& members) {
   std::uint32_t voters = 0;
   std::uint32_t bad = 0;
   for (const Member& member : members) {
     if (member.role != Role::voter) continue;
     ++voters;
-    if (is_victim(*nodes_.at(member.id.value - 1))) ++bad;
+    if (victims_->has(member.id)) ++bad;
   }
-  if (voters == 0 || (!options_.damaged_majority && bad > spare(voters))) return false;
-  if (!options_.byzantine()) return true;
-  if (!keeps_witnesses(members)) return false;
-  lineups_.push_back(members);
-  return true;
+  if (voters == 0 || (!run_->options.damaged_majority && bad > limits_->spare(voters))) return false;
+  return limits_->allows(members);
 }
 
-Node* World::add_node() {
-  if (nodes_.size() == most_nodes) return nullptr;
-  nodes_.push_back(std::make_unique<Node>(stage_, add_machine(stage_), Membership{}));
-  if (byzantine_now() || options_.protocol.make_byzantine)
-    nodes_.back()->invite(std::string(stage_.checks.protocol()), membership().voters());
-  start_node(*nodes_.back());
-  return nodes_.back().get();
+Node* Operators::add_node() {
+  if (run_->nodes.size() == most_nodes) return nullptr;
+  run_->nodes.push_back(std::make_unique<Node>(run_->stage, add_machine(run_->stage), Membership{}));
+  if (run_->byzantine_now() || run_->options.protocol.make_byzantine)
+    run_->nodes.back()->invite(std::string(run_->stage.checks.protocol()), membership().voters());
+  supervisor_->start(run_->nodes.back()->machine());
+  return run_->nodes.back().get();
 }
 
 // Most of the voters are replaced at once: a quorum of the new ones may have none of the old.
-std::optional<std::vector<Member>> World::draw_move(Rng& rng, std::vector<Member> members) {
+std::optional<std::vector<Member>> Operators::draw_move(Rng& rng, std::vector<Member> members) {
   const std::size_t wanted = std::max<std::size_t>(members.size(), 2);
   const std::size_t stay = rng.below((wanted + 1) / 2);
   while (members.size() > stay)
@@ -102,12 +94,12 @@ std::optional<std::vector<Member>> World::draw_move(Rng& rng, std::vector<Member
 }
 
 // Who got no answer asks somebody else for the same.
-std::optional<std::vector<Member>> World::draw_members(Rng& rng) {
+std::optional<std::vector<Member>> Operators::draw_members(Rng& rng) {
   if (wanted_ && rng.chance(0.3) && bearable(*wanted_)) return wanted_;
   return wanted_ = draw_change(rng);
 }
 
-std::optional<std::vector<Member>> World::draw_change(Rng& rng) {
+std::optional<std::vector<Member>> Operators::draw_change(Rng& rng) {
   std::vector<Member> members = membership().members;
   if (rng.chance(0.12)) return draw_move(rng, std::move(members));
   const std::uint64_t changes = rng.chance(0.6) ? 1 : rng.between(2, 4);
@@ -116,8 +108,9 @@ std::optional<std::vector<Member>> World::draw_change(Rng& rng) {
     if (choice < 4 && members.size() < 7) {
       Node* fresh = add_node();
       if (fresh != nullptr)
-        members.push_back(
-            {fresh->id(), rng.chance(options_.byzantine() ? 0.9 : 0.6) ? Role::voter : Role::learner, {}});
+        members.push_back({fresh->id(),
+                           rng.chance(run_->options.byzantine() ? 0.9 : 0.6) ? Role::voter : Role::learner,
+                           {}});
     } else if (choice < 7 && members.size() > 1) {
       members.erase(members.begin() + static_cast<std::ptrdiff_t>(rng.below(members.size())));
     } else if (choice < 9 && !members.empty()) {
@@ -137,30 +130,30 @@ std::optional<std::vector<Member>> World::draw_change(Rng& rng) {
 }
 
 // In effect from the moment it is asked for until it has an outcome.
-void World::change_membership(std::uint32_t number, Rng& rng) {
+void Operators::change_membership(std::uint32_t number, Rng& rng) {
   auto members = draw_members(rng);
   Node* node = any_node(rng, true);
   if (!members || node == nullptr || node->paused()) return;
-  took_effect(number);
+  run_->plan.took_effect(number);
   // Some operators chose by what they had seen just now, and others whatever there was.
   auto base = rng.chance(0.5) ? membership().members : std::vector<Member>();
   node->reconfigure(
-      std::move(*members), [this, number](const replica::Outcome<Bytes>&) { stage_.coverage.ended(number); },
+      std::move(*members), [this, number](const replica::Outcome<Bytes>&) { run_->plan.ended(number); },
       std::move(base));
 }
 
 // The Byzantine ones are few, and get a second chance.
-const Descriptor& World::draw_protocol(Rng& rng) const {
+const Descriptor& Operators::draw_protocol(Rng& rng) const {
   const auto draw = [&]() -> const Descriptor& {
-    return options_.changes[rng.below(options_.changes.size())];
+    return run_->options.changes[rng.below(run_->options.changes.size())];
   };
   const Descriptor& first = draw();
-  return first.make_byzantine || !options_.byzantine() ? first : draw();
+  return first.make_byzantine || !run_->options.byzantine() ? first : draw();
 }
 
 // Mostly where it leads, or by two at once.
-void World::change_protocol(std::uint32_t number, Rng& rng) {
-  took_effect(number);
+void Operators::change_protocol(std::uint32_t number, Rng& rng) {
+  run_->plan.took_effect(number);
   auto under_way = std::make_shared<int>(rng.chance(0.3) ? 2 : 1);
   for (int left = *under_way; left != 0; --left) {
     Node* node = any_node(rng, true);
@@ -170,37 +163,62 @@ void World::change_protocol(std::uint32_t number, Rng& rng) {
       continue;
     }
     const auto ask = [&](Node& at) {
-      const std::size_t request = stage_.checks.succession_asked(at.id(), std::string(next.name));
+      const std::size_t request = run_->stage.checks.succession_asked(at.id(), std::string(next.name));
       auto answered = [this, number, request,
                        under_way](const replica::Outcome<replica::Generation>& outcome) {
-        stage_.checks.succession_ended(request, outcome);
-        if (--*under_way == 0) stage_.coverage.ended(number);
+        run_->stage.checks.succession_ended(request, outcome);
+        if (--*under_way == 0) run_->plan.ended(number);
       };
       at.keyspace().change_protocol(std::string(next.name), std::move(answered));
       at.settle();
     };
     if (node->replica().byzantine()) {
-      second(*node, [&](Node& other) {
+      limits_->second(*node, [&](Node& other) {
         ++*under_way;
         ask(other);
       });
     }
     ask(*node);
   }
-  if (*under_way == 0) stage_.coverage.ended(number);
+  if (*under_way == 0) run_->plan.ended(number);
 }
 
-void World::transfer_leadership(std::uint32_t number, Rng& rng) {
-  if (!options_.changes.empty() && rng.chance(0.7)) return change_protocol(number, rng);
+void Operators::transfer_leadership(std::uint32_t number, Rng& rng) {
+  if (!run_->options.changes.empty() && rng.chance(0.7)) return change_protocol(number, rng);
   Node* node = any_node(rng, true);
   Node* to = any_node(rng, false);
   if (node == nullptr || node->paused()) return;
-  took_effect(number);
+  run_->plan.took_effect(number);
   node->keyspace().transfer(to->id(), [this, number, node, to](const replica::Outcome<Bytes>& outcome) {
-    stage_.coverage.ended(number);
-    if (outcome) stage_.checks.handed_over(node->id(), to->id(), node->epoch());
+    run_->plan.ended(number);
+    if (outcome) run_->stage.checks.handed_over(node->id(), to->id(), node->epoch());
   });
   node->settle();
+}
+
+// For ambushes.
+
+void Operators::change_members(Node& at, Rng& rng) {
+  if (!run_->options.faults.has(FaultKind::membership)) return;
+  if (auto members = draw_members(rng)) at.reconfigure(std::move(*members));
+}
+
+void Operators::ask_again(Node& at) {
+  if (!wanted_ || !bearable(*wanted_)) return;
+  // The second read can not share with the first what that one waits for.
+  for (int reads = 0; reads < 2; ++reads) {
+    at.keyspace().read(replicated_log::ReadMode::quorum, [](const replica::Outcome<Index>&) {});
+    at.settle();
+  }
+  at.reconfigure(*wanted_);
+}
+
+void Operators::hand_over(Node& leader, Rng& rng) {
+  if (!run_->options.faults.has(FaultKind::transfer)) return;
+  if (!leader.up() || leader.halted() || leader.paused()) return;
+  const Node& to = *run_->nodes[rng.below(run_->nodes.size())];
+  leader.keyspace().transfer(to.id(), [](const replica::Outcome<Bytes>&) {});
+  leader.settle();
 }
 
 }  // namespace quorate::sim
