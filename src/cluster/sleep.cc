@@ -14,7 +14,9 @@ void Sleep::tend() {
     if (row != nullptr && lull(*row, *keyspace))
       patience = std::min(patience, keyspace->settings().election_timeout / 3);
   }
-  if (patience != Duration::max()) site_->set_timer(Timer::lull, patience);
+  if (unanswered_.empty()) return;
+  answers_due_ = site_->now() + patience;
+  set_timer();
 }
 
 bool Sleep::lull(const KeyspaceRow& row, node::Keyspace& keyspace) {
@@ -35,12 +37,32 @@ bool Sleep::lull(const KeyspaceRow& row, node::Keyspace& keyspace) {
   return true;
 }
 
-void Sleep::timer() {
-  for (const auto& [seat, followers] : std::exchange(unanswered_, {})) wake(seat);
+void Sleep::set_timer() {
+  const Instant due = std::min(unanswered_.empty() ? Instant::max() : answers_due_,
+                               calling_.empty() ? Instant::max() : calls_due_);
+  if (due != Instant::max()) site_->set_timer(Timer::lull, std::max(due - site_->now(), Duration()));
 }
 
+void Sleep::timer() {
+  const Instant now = site_->now();
+  if (now >= answers_due_) {
+    for (const auto& [seat, followers] : std::exchange(unanswered_, {})) wake(seat);
+  }
+  if (now >= calls_due_) {
+    calls_due_ = now + site_->atlas.head().heartbeat;
+    std::erase_if(calling_, [&](const auto& each) {
+      const node::Keyspace* keyspace = site_->replica_at(each.first);
+      if (keyspace == nullptr || keyspace->asleep() || now > each.second) return true;
+      call_leader(*keyspace);
+      return false;
+    });
+  }
+  set_timer();
+}
+
+// Its heartbeat is due at once: a follower may have little patience left.
 void Sleep::wake(NodeId leaders_seat) {
-  if (node::Keyspace* keyspace = site_->replica_at(leaders_seat)) keyspace->wake();
+  if (node::Keyspace* keyspace = site_->replica_at(leaders_seat)) keyspace->wake(Duration());
 }
 
 // Half the time, because the follower heard of the last entry later than its leader.
@@ -63,17 +85,25 @@ void Sleep::on(const Lulled& lulled) {
 }
 
 // A follower that is awake expects heartbeats.
-void Sleep::woke(const node::Keyspace& keyspace) {
-  if (keyspace.leader() == keyspace.self()) return;
-  site_->send(site_->atlas.node_of(keyspace.leader()), Lulled{keyspace.self(), keyspace.leader(), false});
+void Sleep::woke(const node::Keyspace& keyspace) { call_leader(keyspace); }
+
+void Sleep::call_leader(const node::Keyspace& follower) {
+  if (follower.leader() == follower.self()) return;
+  site_->send(site_->atlas.node_of(follower.leader()), Lulled{follower.self(), follower.leader(), false});
 }
 
 // Its timers are due at once. Protocols take that for a standstill, and give the leader one more time-out.
+// The link may be down for a part of that time only, so the follower calls again and again.
 void Sleep::doubt(NodeId node) {
+  const bool idle = calling_.empty();
   for (const auto& [serial, keyspace] : site_->open) {
-    if (keyspace->asleep() && site_->atlas.node_of(keyspace->leader()) == node)
-      keyspace->wake(2 * keyspace->settings().heartbeat);
+    if (!keyspace->asleep() || site_->atlas.node_of(keyspace->leader()) != node) continue;
+    keyspace->wake(2 * keyspace->settings().heartbeat);
+    calling_[keyspace->self()] = site_->now() + keyspace->settings().election_timeout;
   }
+  if (!idle || calling_.empty()) return;
+  calls_due_ = site_->now() + site_->atlas.head().heartbeat;
+  set_timer();
 }
 
 void Sleep::returned(NodeId node) {

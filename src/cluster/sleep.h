@@ -32,10 +32,15 @@ class Sleep {
  private:
   [[nodiscard]] bool lull(const KeyspaceRow& row, node::Keyspace& keyspace);
   void wake(NodeId leaders_seat);
+  void call_leader(const node::Keyspace& follower);
+  void set_timer();
 
   Site* site_;
   const Pulse* pulse_;
   std::map<NodeId, std::set<NodeId>> unanswered_;  // by the seat of a leader here
+  Instant answers_due_;
+  std::map<NodeId, Instant> calling_;  // followers here that a doubt has woken, and until when they say so
+  Instant calls_due_;
 };
 
 }  // namespace quorate::cluster
