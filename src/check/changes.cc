@@ -68,17 +68,14 @@ std::optional<std::string> Changes::done(std::size_t number) {
 std::optional<std::string> Changes::lasts(const Asked& asked) {
   std::optional<std::string> wrong = "a change to members " + names(asked.members) +
                                      " is told as done, and no such configuration is committed or in a log";
-  for (NodeId holder(1); holder < copies_->end(); holder = NodeId(holder.value + 1)) {
-    const LogCopy* log = copies_->find(holder);
-    if (log == nullptr || !same_members(log->membership().members, asked.members)) continue;
-    const Index index = log->membership_index();
-    const auto* mark = log->at(index);
+  for (const auto& [holder, log] : copies_->all()) {
+    if (!same_members(log.membership().members, asked.members)) continue;
+    const Index index = log.membership_index();
+    const auto* mark = log.at(index);
     if (mark == nullptr) continue;
     NodeId without;
-    for (NodeId id(1); id < copies_->end(); id = NodeId(id.value + 1)) {
-      const LogCopy* copy = copies_->find(id);
-      if (copy != nullptr && !copy->holds_durably(index, mark->epoch) && could_lead(*copies_, id))
-        without = id;
+    for (const auto& [id, copy] : copies_->all()) {
+      if (!copy.holds_durably(index, mark->epoch) && could_lead(*copies_, id)) without = id;
     }
     if (without.none()) {
       told_.try_emplace(index, mark->epoch, asked.members);

@@ -26,9 +26,8 @@ std::optional<std::string> Commitment::stands(NodeId node) const {
   const Index index(committed_.size());
   const Epoch epoch = epoch_at(index);
   if (epoch.none()) return std::nullopt;
-  for (NodeId id(1); id < copies_->end(); id = NodeId(id.value + 1)) {
-    const LogCopy* copy = copies_->find(id);
-    if (copy == nullptr || copy->holds_durably(index, epoch) || !could_lead(*copies_, id)) continue;
+  for (const auto& [id, copy] : copies_->all()) {
+    if (copy.holds_durably(index, epoch) || !could_lead(*copies_, id)) continue;
     return "node " + to_string(node) + " takes index " + to_string(index) + " of epoch " + to_string(epoch) +
            " for committed, but node " + to_string(id) + ", which lacks it, could still be elected";
   }

@@ -1,22 +1,20 @@
 #include "check/electorate.h"
 
-#include <bit>
-
-#include "quorum/quorum.h"
-
 namespace quorate::check {
 
 namespace {
 
-NodeSet outgoing(const Membership& membership) {
-  NodeSet set = 0;
-  for (const NodeId id : membership.outgoing) set |= set_of(id);
-  return set;
+// The log with which it would stand, if it may.
+std::optional<LogCopy::Durable> standing_log(const LogCopies& copies, NodeId candidate) {
+  const LogCopy* copy = copies.find(candidate);
+  const auto own = copy == nullptr ? std::nullopt : copy->durable_part();
+  return own && !copies.abstains(candidate) && own->membership->votes(candidate) ? own : std::nullopt;
 }
 
-bool is_majority(NodeSet voters, NodeSet nodes) {
-  return static_cast<std::size_t>(std::popcount(voters & nodes)) >=
-         quorum::majority(static_cast<std::size_t>(std::popcount(voters)));
+bool would_vote(const LogCopies& copies, NodeId voter, const LogCopy::Durable& candidate) {
+  const LogCopy* copy = copies.abstains(voter) ? nullptr : copies.find(voter);
+  const auto log = copy == nullptr ? std::nullopt : copy->durable_part();
+  return log && !log->more_recent_than(candidate);
 }
 
 }  // namespace
@@ -30,28 +28,22 @@ NodeSet voters(const Membership& membership) {
 }
 
 bool is_quorum(const Membership& membership, NodeSet nodes) {
-  return is_majority(voters(membership), nodes) &&
-         (membership.outgoing.empty() || is_majority(outgoing(membership), nodes));
+  return holds_quorum(membership, [nodes](NodeId id) { return (nodes & set_of(id)) != 0; });
 }
 
 std::optional<Candidacy> candidacy(const LogCopies& copies, NodeId candidate) {
-  const LogCopy* copy = copies.find(candidate);
-  const auto own = copy == nullptr ? std::nullopt : copy->durable_part();
-  if (!own || copies.abstains(candidate) || !own->membership->votes(candidate)) return std::nullopt;
-  Candidacy found{set_of(candidate), own->membership};
-  const NodeSet all = voters(*own->membership) | outgoing(*own->membership);
-  for (NodeId id(1); id < copies.end(); id = NodeId(id.value + 1)) {
-    if ((all & set_of(id)) == 0 || id == candidate || copies.abstains(id)) continue;
-    const LogCopy* other = copies.find(id);
-    const auto log = other == nullptr ? std::nullopt : other->durable_part();
-    if (log && !log->more_recent_than(*own)) found.votes |= set_of(id);
+  const auto own = standing_log(copies, candidate);
+  if (!own) return std::nullopt;
+  Candidacy found{{}, own->membership};
+  for (const auto& [id, copy] : copies.all()) {
+    if (own->membership->votes(id) && would_vote(copies, id, *own)) found.votes.push_back(id);
   }
   return found;
 }
 
 bool could_lead(const LogCopies& copies, NodeId candidate) {
-  const auto found = candidacy(copies, candidate);
-  return found && is_quorum(*found->membership, found->votes);
+  const auto own = standing_log(copies, candidate);
+  return own && holds_quorum(*own->membership, [&](NodeId id) { return would_vote(copies, id, *own); });
 }
 
 }  // namespace quorate::check

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <optional>
 #include <tuple>
 #include <utility>
@@ -97,34 +98,26 @@ class LogCopies {
   // The node lost durable entries of epochs up to this one, and knows it: it votes for nobody until its
   // durable log is that of a later epoch. Only then it can have all that was ever committed counting its
   // copy.
-  void lost_entries(NodeId node, Epoch upto) {
-    if (node.value >= lost_.size()) lost_.resize(node.value + 1);
-    lost_[node.value] = upto;
-  }
+  void lost_entries(NodeId node, Epoch upto) { lost_[node] = upto; }
   // To be asked whenever more of it became durable.
   void regain(NodeId node) {
     if (!abstains(node)) return;
     const auto durable = of(node).durable_part();
-    if (durable && durable->rank > *lost_[node.value]) lost_[node.value].reset();
+    if (durable && durable->rank > lost_.at(node)) lost_.erase(node);
   }
-  [[nodiscard]] bool abstains(NodeId node) const {
-    return node.value < lost_.size() && lost_[node.value].has_value();
-  }
+  [[nodiscard]] bool abstains(NodeId node) const { return lost_.contains(node); }
 
-  LogCopy& of(NodeId node) {
-    if (node.value >= copies_.size()) copies_.resize(node.value + 1);
-    auto& copy = copies_[node.value];
-    return copy ? *copy : copy.emplace();
-  }
+  LogCopy& of(NodeId node) { return copies_[node]; }
   [[nodiscard]] const LogCopy* find(NodeId node) const {
-    return node.value < copies_.size() && copies_[node.value] ? &*copies_[node.value] : nullptr;
+    const auto found = copies_.find(node);
+    return found == copies_.end() ? nullptr : &found->second;
   }
-  void lost(NodeId node) { of(node), copies_[node.value].reset(); }  // it will never come back
-  [[nodiscard]] NodeId end() const { return NodeId(copies_.size()); }
+  void lost(NodeId node) { copies_.erase(node); }  // it will never come back
+  [[nodiscard]] const std::map<NodeId, LogCopy>& all() const { return copies_; }
 
  private:
-  std::vector<std::optional<LogCopy>> copies_;  // by id
-  std::vector<std::optional<Epoch>> lost_;      // by id
+  std::map<NodeId, LogCopy> copies_;
+  std::map<NodeId, Epoch> lost_;
 };
 
 }  // namespace quorate::check

@@ -4,7 +4,7 @@
 // and from that ballot on every proposal carries it (P2b).
 #pragma once
 
-#include <bit>
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -26,21 +26,22 @@ class OneValue {
   // Some acceptor accepts this proposal in this slot.
   [[nodiscard]] std::optional<std::string> accepted(Index slot, Ballot ballot, Fingerprint value) {
     Slot& state = slots_[slot];
-    const auto [known, first] = state.proposals.try_emplace(ballot, Proposal{value, 0});
+    const auto [known, first] = state.proposals.try_emplace(ballot, Proposal{value, {}});
     if (known->second.value != value)
       return "ballot " + to_string(ballot) + " carries two values in slot " + to_string(slot);
     return first ? judge(slot, state) : std::nullopt;
   }
   // It is told that this is durable.
   void durable(Index slot, Ballot ballot, NodeId acceptor) {
-    slots_[slot].proposals[ballot].acceptors |= set_of(acceptor);
+    Proposal& proposal = slots_[slot].proposals[ballot];
+    if (!proposal.has(acceptor)) proposal.acceptors.push_back(acceptor);
   }
 
   [[nodiscard]] bool accepted_by(Index slot, Ballot ballot, NodeId acceptor) const {  // durably
     const auto state = slots_.find(slot);
     if (state == slots_.end()) return false;
     const auto proposal = state->second.proposals.find(ballot);
-    return proposal != state->second.proposals.end() && (proposal->second.acceptors & set_of(acceptor)) != 0;
+    return proposal != state->second.proposals.end() && proposal->second.has(acceptor);
   }
 
   // The slot is executed somewhere, with this value (none: one that the log does not tell), and these were
@@ -50,10 +51,11 @@ class OneValue {
     Slot& state = slots_[slot];
     for (const auto& [ballot, proposal] : state.proposals) {
       if (value && *value != proposal.value) continue;
+      const auto has = [&accepted = proposal](NodeId id) { return accepted.has(id); };
       const bool few_will_do =
           rule.flexible() &&
-          std::cmp_greater_equal(std::popcount(voters(acceptors) & proposal.acceptors), rule.write);
-      if (!few_will_do && !is_quorum(acceptors, proposal.acceptors)) continue;
+          std::cmp_greater_equal(std::ranges::count_if(acceptors.voters(), has), rule.write);
+      if (!few_will_do && !holds_quorum(acceptors, has)) continue;
       state.chosen = ballot;
       return judge(slot, state);
     }
@@ -64,7 +66,8 @@ class OneValue {
  private:
   struct Proposal {
     Fingerprint value = 0;
-    NodeSet acceptors = 0;
+    std::vector<NodeId> acceptors;
+    [[nodiscard]] bool has(NodeId id) const { return std::ranges::find(acceptors, id) != acceptors.end(); }
   };
   struct Slot {
     std::map<Ballot, Proposal> proposals;

@@ -4,6 +4,8 @@
 // committed that holds: who could be elected has that entry, hence the leader's configurations up to there.
 #pragma once
 
+#include <algorithm>
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -11,35 +13,32 @@
 
 namespace quorate::check {
 
-// A set of `votes` that elects under `other` while the rest of `able` holds a quorum of `next`, if there is
-// one.
-[[nodiscard]] inline std::optional<NodeSet> disjoint_quorums(const Candidacy& other, const Membership& next,
-                                                             NodeSet able) {
-  for (NodeSet set = other.votes; set != 0; set = (set - 1) & other.votes) {
-    if (is_quorum(*other.membership, set) && is_quorum(next, able & ~set)) return set;
+// Whether some of the `votes` elect under `other`, while the rest of those that are `able` hold a quorum of
+// `next`.
+template <class Able>
+[[nodiscard]] bool disjoint_quorums(const Candidacy& other, const Membership& next, const Able& able) {
+  for (std::uint64_t some = (std::uint64_t{1} << other.votes.size()) - 1; some != 0; --some) {
+    const auto elects = [&](NodeId id) {
+      return (some >> (std::ranges::find(other.votes, id) - other.votes.begin()) & 1U) != 0;
+    };
+    if (holds_quorum(*other.membership, elects) &&
+        holds_quorum(next, [&](NodeId id) { return able(id) && !elects(id); }))
+      return true;
   }
-  return std::nullopt;
-}
-
-// Those that would still acknowledge what a leader of this epoch sends: a deposed one may put into its log
-// what it likes.
-[[nodiscard]] inline NodeSet followers(const LogCopies& copies, Epoch epoch) {
-  NodeSet set = 0;
-  for (NodeId id(1); id < copies.end(); id = NodeId(id.value + 1)) {
-    const LogCopy* copy = copies.find(id);
-    if (copy != nullptr && copy->epoch() <= epoch) set |= set_of(id);
-  }
-  return set;
+  return false;
 }
 
 // `leader`, of this epoch, made `next` its configuration, and no other node has yet.
 [[nodiscard]] inline std::optional<std::string> quorums_overlap(const LogCopies& copies, NodeId leader,
                                                                 Epoch epoch, const Membership& next) {
-  const NodeSet able = followers(copies, epoch);
-  for (NodeId id(1); id < copies.end(); id = NodeId(id.value + 1)) {
-    const auto rival = id == leader ? std::nullopt : candidacy(copies, id);
-    if (!rival || !is_quorum(*rival->membership, rival->votes)) continue;
-    if (!disjoint_quorums(*rival, next, able)) continue;
+  // Those that would still acknowledge what it sends: a deposed leader may put into its log what it likes.
+  const auto follows = [&](NodeId id) {
+    const LogCopy* copy = copies.find(id);
+    return copy != nullptr && copy->epoch() <= epoch;
+  };
+  for (const auto& [id, copy] : copies.all()) {
+    if (id == leader || !could_lead(copies, id)) continue;
+    if (!disjoint_quorums(*candidacy(copies, id), next, follows)) continue;
     return "node " + to_string(leader) + " leads on with a configuration, and node " + to_string(id) +
            " could be elected by a quorum of its own that has no server in common with one of that";
   }

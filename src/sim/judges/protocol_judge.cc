@@ -100,7 +100,7 @@ void ProtocolJudge::judge_successor(NodeId leader, NodeId to) {
   if (!sound || copies_.find(to) == nullptr || (removed && copy.membership().votes(to))) return;
   if (check::could_lead(copies_, to)) return;
   if (copies_.of(to).epoch() > copy.epoch()) return;  // it lost its log, and the leader has not heard yet
-  for (NodeId id(1); id < copies_.end(); id = NodeId(id.value + 1)) {
+  for (const auto& [id, other] : copies_.all()) {
     if (id == leader || !check::could_lead(copies_, id)) continue;
     return fail("hand-over", "node " + to_string(leader) + " hands over to node " + to_string(to) +
                                  ", which can not be elected; node " + to_string(id) + " could be");
