@@ -46,6 +46,8 @@ BEYOND = [  # what the protocols promise to survive: drawn only where they are a
     ('drift beyond the bound', 'wild_clock', ''),
     ('corruption that no checksum tells', 'undetected_corruption', ''),
 ]
+# Of arenas and pools. A night's pairs have them as forms of other kinds, or not at all.
+ELSEWHERE = ['crash', 'stop', 'straggler', 'cut', 'stall', 'stopped_replica']
 
 
 def read_pairs(file):

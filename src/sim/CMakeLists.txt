@@ -5,7 +5,7 @@ quorate_library(world
     faults/faults.cc faults/injector.cc faults/lasting_partition.cc faults/lies.cc faults/machine_faults.cc
     faults/network_faults.cc faults/newer_version.cc faults/plan.cc faults/supervisor.cc
     judges/acceptor_judge.cc judges/certificate_judge.cc judges/checks.cc judges/durable_shadow.cc judges/patience.cc
-    judges/log_judge.cc judges/protocol_judge.cc judges/read_judge.cc judges/skeptic.cc
+    judges/log_judge.cc judges/protocol_judge.cc judges/read_judge.cc judges/skeptic.cc judges/watched_replica.cc
     kernel/faulty_drive.cc kernel/kernel.cc kernel/machine.cc kernel/network.cc kernel/simulated_io.cc
     trace/trace.cc
     workloads/clients.cc workloads/register_model.cc workloads/register_workload.cc
@@ -17,20 +17,21 @@ quorate_library(sim
     run.cc scenario.cc sim_command.cc sim_options.cc
     arena/adversary.cc arena/agreement.cc arena/atomic_commit.cc arena/byzantine_log.cc arena/chain.cc
     arena/command.cc arena/dissemination.cc arena/grounds.cc arena/harm.cc arena/keys.cc arena/membership.cc
-    arena/run.cc arena/shrink.cc
+    arena/options.cc arena/run.cc arena/shrink.cc
     faults/coverage_report.cc faults/crash_points.cc
     theatre/agreement_theatre.cc theatre/arena_theatre.cc theatre/brief.cc theatre/commit_theatre.cc
     theatre/diagram.cc theatre/gossip_theatre.cc theatre/illustrations.cc theatre/log_theatre.cc theatre/scene_host.cc
     theatre/standalone_theatre.cc theatre/story.cc theatre/theatre.cc
     trace/readable.cc trace/trace_reader.cc trace/trace_story.cc
     workloads/consul_chronicle.cc workloads/consul_sessions.cc workloads/consul_workload.cc
+    workloads/etcd_administration.cc
     workloads/etcd_chronicle.cc workloads/etcd_sessions.cc workloads/etcd_transactions.cc workloads/etcd_workload.cc
     workloads/workload_model.cc workloads/znode_chronicle.cc workloads/znode_reads.cc workloads/znode_sessions.cc workloads/znode_workload.cc
   DEPENDS quorate_world boost_json quorate_crypto quorate_registry quorate_standalone quorate_explore quorate_etcd_model quorate_znode_model quorate_consul_model quorate_core quorate_storage quorate_net quorate_replica quorate_check fmt::fmt PkgConfig::xxhash CLI11::CLI11)
 # Runs of a whole pool.
 quorate_library(pool_sim
-  SOURCES pool/clients.cc pool/command.cc pool/harm.cc pool/judge.cc pool/operators.cc pool/resident.cc pool/rest.cc pool/run.cc
-          pool/scene.cc
+  SOURCES pool/clients.cc pool/command.cc pool/harm.cc pool/judge.cc pool/operators.cc pool/replica.cc pool/resident.cc
+          pool/rest.cc pool/run.cc pool/scene.cc pool/trials.cc
   DEPENDS quorate_world quorate_cluster quorate_pool_protocols CLI11::CLI11)
 quorate_test(pool_sim SOURCES pool/run_test.cc DEPENDS quorate_pool_sim)
 # A run is the same on every machine: no fused multiply-add where others round twice.

@@ -151,10 +151,11 @@ std::string notes() {
   std::string text = "KINDS OF FAULTS\n";
   for (std::size_t i = 0; i < fault_kinds; ++i) {
     const auto kind = static_cast<FaultKind>(i);
-    text +=
-        fmt::format("  {:<22} {}{}\n", to_string(kind), describe(kind), beyond_promise(kind) ? " (*)" : "");
+    const char* mark = beyond_promise(kind) ? " (*)" : FaultSet::usual().has(kind) ? "" : " (+)";
+    text += fmt::format("  {:<22} {}{}\n", to_string(kind), describe(kind), mark);
   }
   return text + R"(  (*) beyond what is promised: never unless asked for
+  (+) of pools, and most also of protocols that stand by themselves; for a keyspace only if asked for
 
 EXIT STATUS
   0 if all passed, 1 if one failed, 2 for a wrong command line. A failure is one line that ends with the command

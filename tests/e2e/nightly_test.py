@@ -81,6 +81,7 @@ def test_names_a_class_for_every_fault():
     kinds = re.findall(r'^  (\w+),', enum, re.M)
     assert len(kinds) > 40
     named = [kind for _, of_class, _ in fault_table.CLASSES + fault_table.BEYOND for kind in of_class.split()]
+    named += fault_table.ELSEWHERE
     assert sorted(named) == sorted(kinds), set(named) ^ set(kinds)  # each once
     real = {name for _, _, of_class in fault_table.CLASSES + fault_table.BEYOND for name in of_class.split()}
     assert real == set(FAULTS), real ^ set(FAULTS)

@@ -1,5 +1,3 @@
-#include "gossip/swim/swim.h"
-
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -7,6 +5,7 @@
 
 #include "core/alternatives.h"
 #include "core/codec.h"
+#include "gossip/swim/swim.h"
 
 namespace quorate::swim {
 namespace {
@@ -14,6 +13,7 @@ namespace {
 constexpr TimerId period_timer{1};
 constexpr TimerId answer_timer{2};
 constexpr TimerId relay_timer{3};
+constexpr std::uint64_t largest_option = 1000;
 
 }  // namespace
 
@@ -316,22 +316,31 @@ std::string Swim::describe() const {
 std::unique_ptr<dissemination::Protocol> make_swim(const dissemination::Settings& settings,
                                                    Recovered /*recovered*/) {
   Options options{.period = settings.round_trip * 10};
+  bool readable = true;
   const auto flag = [&](const char* name, bool otherwise) {
     const auto given = settings.options.find(name);
     if (given == settings.options.end()) return otherwise;
-    return given->second != "false" && given->second != "no" && given->second != "0";
+    std::string word = given->second;
+    for (char& c : word) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    const bool yes = word == "true" || word == "yes" || word == "1";
+    readable = readable && (yes || word == "false" || word == "no" || word == "0");
+    return yes;
   };
-  const auto read = [&](const char* name, auto& into) {
-    if (const auto given = settings.options.find(name); given != settings.options.end())
-      std::from_chars(given->second.data(), given->second.data() + given->second.size(), into);
+  const auto read = [&](const char* name, std::uint64_t least, auto& into) {
+    const auto given = settings.options.find(name);
+    if (given == settings.options.end()) return;
+    const char* last = given->second.data() + given->second.size();
+    const auto [end, error] = std::from_chars(given->second.data(), last, into);
+    readable = readable && error == std::errc() && end == last && into >= least && into <= largest_option;
   };
   options.local_health = flag("local_health", flag("lifeguard", true));
   options.confirmations = flag("confirmations", flag("lifeguard", true));
   options.buddy = flag("buddy", true);
   options.even_traffic = flag("even_traffic", false);
-  read("helpers", options.helpers);
-  read("suspicion", options.suspicion);
-  read("longest", options.longest);
+  read("helpers", 0, options.helpers);
+  read("suspicion", 1, options.suspicion);
+  read("longest", 1, options.longest);
+  if (!readable) return nullptr;
   return std::make_unique<Erased<Swim>>(std::in_place, settings, options);
 }
 

@@ -164,6 +164,7 @@ class Swim {
   bool left_ = false;
 };
 
+// Null if an option has a value that it does not take (README.md).
 [[nodiscard]] std::unique_ptr<dissemination::Protocol> make_swim(const dissemination::Settings& settings,
                                                                  Recovered recovered);
 

@@ -5,6 +5,7 @@
 
 #include "registry/standalone.h"
 #include "sim/arena/adversary.h"
+#include "sim/arena/options.h"
 #include "sim/arena/run.h"
 
 namespace quorate::sim::arena::arena_test {
@@ -259,13 +260,27 @@ TEST(Arena, ProofOfStakeGoesOnAfterRestartsAndWithheldVotes) {
 
 TEST(Harms, AreReadAsPeopleWriteThem) {
   const HarmSet usual{Harm::loss, Harm::crash};
-  EXPECT_EQ(HarmSet::parse("loss,pause", usual), (HarmSet{Harm::loss, Harm::pause}));
-  EXPECT_EQ(HarmSet::parse("none", usual), HarmSet());
-  EXPECT_EQ(HarmSet::parse("-loss", usual), HarmSet{Harm::crash});
-  EXPECT_EQ(HarmSet::parse("usual,drift", usual), (HarmSet{Harm::loss, Harm::crash, Harm::drift}));
-  EXPECT_EQ(HarmSet::parse("all", usual), HarmSet::all());
-  EXPECT_THAT(HarmSet::parse("los", usual).error(),
-              testing::StartsWith("unknown fault \"los\"; there are: loss"));
+  EXPECT_EQ(parse_harms("loss,pause", usual), (HarmSet{Harm::loss, Harm::pause}));
+  EXPECT_EQ(parse_harms("none", usual), HarmSet());
+  EXPECT_EQ(parse_harms("-loss", usual), HarmSet{Harm::crash});
+  EXPECT_EQ(parse_harms("usual,drift", usual), (HarmSet{Harm::loss, Harm::crash, Harm::drift}));
+  EXPECT_EQ(parse_harms("all", usual), all_harms());
+  EXPECT_THAT(parse_harms("los", usual).error(),
+              testing::StartsWith("no fault is called 'los' here; there are: loss"));
+  EXPECT_FALSE(parse_harms("bit_flip", usual));
+  for (const Harm harm : harm_kinds)
+    EXPECT_EQ(FaultSet::parse(to_string(harm)), FaultSet{harm}) << "for keyspaces";
+}
+
+TEST(ArenaOptions, AreRefusedWhereTheyCanNotBeRead) {
+  const Standalone& swim = *registry::find_standalone("swim");
+  std::map<std::string, std::string> options;
+  for (const char* word : {"helpers", "helper=1", "helpers=", "helpers=3x", "helpers=-1", "suspicion=0",
+                           "longest=0", "longest=99999999999", "buddy=maybe", "lifeguard="})
+    EXPECT_FALSE(add_option(swim, word, options)) << word;
+  EXPECT_TRUE(options.empty());
+  for (const char* word : {"helpers=0", "suspicion=2", "longest=1", "buddy=no", "lifeguard=False"})
+    EXPECT_TRUE(add_option(swim, word, options)) << word;
 }
 
 TEST(Plan, NeverHasMoreNodesDownThanAllowed) {

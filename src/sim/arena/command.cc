@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "sim/arena/adversary.h"
+#include "sim/arena/options.h"
 #include "sim/arena/run.h"
 #include "sim/arena/shrink.h"
 #include "sim/trace/trace_story.h"
@@ -202,24 +203,14 @@ int refuse(const std::string& problem) {
 
 int command(const Standalone& protocol, const Arguments& arguments) {
   Setup setup;
-  const auto harms =
-      HarmSet::parse(arguments.faults == "all" ? "usual" : arguments.faults, borne_by(protocol));
+  const auto harms = parse_harms(arguments.faults == "all" ? "usual" : arguments.faults, borne_by(protocol));
   if (!harms) return refuse(harms.error());
   setup.harms = *harms;
   setup.nodes = arguments.options.nodes;
   setup.faulty = arguments.faulty;
   setup.traitors = arguments.traitors;
   for (const std::string& option : arguments.own_options) {
-    const std::size_t equals = option.find('=');
-    const std::string name = option.substr(0, equals);
-    if (equals == std::string::npos) return refuse("--option wants NAME=VALUE, and not " + option);
-    if (std::ranges::find(protocol.options, name, &Standalone::Option::name) == protocol.options.end()) {
-      std::string known;
-      for (const auto& each : protocol.options) known += fmt::format("\n  {}: {}", each.name, each.meaning);
-      return refuse(fmt::format("{} has no option {}; there are:{}", protocol.name, name,
-                                known.empty() ? " none" : known));
-    }
-    setup.options[name] = option.substr(equals + 1);
+    if (const auto added = add_option(protocol, option, setup.options); !added) return refuse(added.error());
   }
   Command command(protocol, arguments, std::move(setup));
   if (!arguments.adversary.empty()) {

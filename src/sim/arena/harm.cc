@@ -8,14 +8,6 @@ namespace quorate::sim::arena {
 
 namespace {
 
-std::expected<Harm, std::string> harm_called(std::string_view name) {
-  const auto at = std::ranges::find(harm_names, name);
-  if (at != harm_names.end()) return static_cast<Harm>(at - harm_names.begin());
-  std::string known;
-  for (const auto each : harm_names) known += (known.empty() ? "" : ", ") + std::string(each);
-  return std::unexpected(fmt::format("unknown fault \"{}\"; there are: {}", name, known));
-}
-
 // Down at one time with another: both may not be where no more than `most` may.
 std::uint32_t down_during(const std::vector<Trouble>& troubles, const Trouble& with) {
   std::uint32_t down = 0;
@@ -56,43 +48,19 @@ bool Trouble::cuts(std::uint32_t from, std::uint32_t to) const {
   }
 }
 
-std::string HarmSet::str() const {
-  std::string text;
-  for (std::size_t i = 0; i < harm_names.size(); ++i) {
-    if (has(static_cast<Harm>(i))) text += (text.empty() ? "" : ",") + std::string(harm_names[i]);
-  }
-  return text.empty() ? "none" : text;
-}
-
-std::expected<HarmSet, std::string> HarmSet::parse(std::string_view text, HarmSet usual) {
-  HarmSet set;
-  bool first = true;
-  while (!text.empty()) {
-    const std::size_t comma = std::min(text.find(','), text.size());
-    std::string_view word = text.substr(0, comma);
-    text.remove_prefix(std::min(comma + 1, text.size()));
-    const bool without = word.starts_with('-');
-    if (without) word.remove_prefix(1);
-    if (without && first) set = usual;
-    first = false;
-    if (word == "none") continue;
-    if (word == "all" || word == "usual") {
-      set = word == "all" ? all() : usual;
-      continue;
-    }
-    const auto harm = harm_called(word);
-    if (!harm) return std::unexpected(harm.error());
-    without ? set.remove(*harm) : set.add(*harm);
-  }
-  return set;
+HarmSet all_harms() {
+  HarmSet all;
+  for (const Harm harm : harm_kinds) all.add(harm);
+  return all;
 }
 
 std::vector<Trouble> plan(Rng& rng, HarmSet harms, std::uint32_t nodes, std::uint32_t most_down, Moment end) {
   std::vector<Trouble> troubles;
   Rng apart(~Rng(rng).next());  // for the kinds behind drift: they do not change what else a seed draws
-  for (std::size_t i = 0; i < harm_names.size(); ++i) {
-    const Harm harm = static_cast<Harm>(i);
-    Rng& source = harm <= Harm::drift ? rng : apart;
+  bool behind_drift = false;
+  for (const Harm harm : harm_kinds) {
+    Rng& source = behind_drift ? apart : rng;
+    behind_drift = behind_drift || harm == Harm::drift;
     const std::uint64_t times = source.below(4);  // drawn for each, so that one kind less changes no other
     Rng own = source.fork();
     if (!harms.has(harm)) continue;
@@ -114,7 +82,7 @@ std::vector<Trouble> plan(Rng& rng, HarmSet harms, std::uint32_t nodes, std::uin
 }
 
 std::string to_string(const Trouble& trouble) {
-  const auto name = harm_names[static_cast<std::size_t>(trouble.harm)];
+  const auto name = sim::to_string(trouble.harm);
   const auto ms = [](Moment at) { return static_cast<double>(at.count()) / 1e6; };
   std::string text = fmt::format("{} from {:.3f} ms", name, ms(trouble.begin));
   if (trouble.harm != Harm::stop) text += fmt::format(" to {:.3f} ms", ms(trouble.end));

@@ -6,7 +6,7 @@
 namespace quorate::sim::arena {
 
 HarmSet borne_by(const Standalone& protocol) {
-  HarmSet harms = HarmSet::all();
+  HarmSet harms = all_harms();
   const Assumptions& assumes = protocol.assumes;
   if (!assumes.recovery) harms.remove(Harm::crash);
   if (assumes.all_return) harms.remove(Harm::stop);

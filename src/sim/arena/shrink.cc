@@ -14,9 +14,9 @@ Setup shrink(const Standalone& protocol, Setup setup) {
     setup = std::move(candidate);
     return true;
   };
-  for (std::size_t i = 0; i < harm_names.size(); ++i) {
+  for (const Harm harm : harm_kinds) {
     Setup candidate = setup;
-    candidate.harms.remove(static_cast<Harm>(i));
+    candidate.harms.remove(harm);
     if (candidate.harms != setup.harms) accept(std::move(candidate));
   }
   for (auto nodes = static_cast<std::uint32_t>(protocol.nodes_for(1)); nodes < 6; ++nodes) {

@@ -70,9 +70,21 @@ constexpr std::array<Row, fault_kinds> fault_table{{
     {"version_skew", "a node runs a later release, then this one again", 50ms, 2s, 4},
     {"wild_clock", "a clock runs faster or slower than the bound", 100ms, 2s, 4},
     {"undetected_corruption", "damaged frames are delivered", 50ms, 1s, 3},
+    {"crash", "a process dies, and starts again with what was durable", 1ms, 3s, 4},
+    {"stop", "a machine goes for good", 1ms, 2ms, 1},
+    {"straggler", "some messages arrive when their sender has long given up", 50ms, 2s, 4},
+    {"cut", "one link carries nothing, in one direction or both", 50ms, 2s, 5},
+    {"stall", "a disk does nothing, and does not fail", 20ms, 2s, 3},
+    {"stopped_replica", "one replica of a pool stops, and its node goes on", 1ms, 2ms, 3},
 }};
 
 const Row& row(FaultKind kind) { return fault_table[static_cast<std::size_t>(kind)]; }
+
+FaultSet kinds_before(FaultKind end) {
+  FaultSet set;
+  for (std::uint8_t i = 0; i < static_cast<std::uint8_t>(end); ++i) set.add(static_cast<FaultKind>(i));
+  return set;
+}
 
 }  // namespace
 
@@ -80,41 +92,47 @@ std::string_view to_string(FaultKind kind) { return row(kind).name; }
 std::string_view describe(FaultKind kind) { return row(kind).what; }
 
 bool destructive(FaultKind kind) {
-  return kind >= FaultKind::bit_flip && kind <= FaultKind::unreadable_sector;
+  return (kind >= FaultKind::bit_flip && kind <= FaultKind::unreadable_sector) || kind == FaultKind::stop;
 }
-bool beyond_promise(FaultKind kind) { return kind >= FaultKind::wild_clock; }
+bool beyond_promise(FaultKind kind) {
+  return kind == FaultKind::wild_clock || kind == FaultKind::undetected_corruption;
+}
 bool is_ambush(FaultKind kind) { return kind >= FaultKind::leader_hunt && kind <= FaultKind::deaf_leader; }
 bool of_the_network(FaultKind kind) {
-  return kind <= FaultKind::isolation || kind == FaultKind::undetected_corruption;
+  return kind <= FaultKind::isolation || kind == FaultKind::undetected_corruption ||
+         kind == FaultKind::straggler || kind == FaultKind::cut;
 }
 bool aims_at_members(FaultKind kind) {
-  return kind >= FaultKind::membership && kind <= FaultKind::snapshot_cut;
+  return (kind >= FaultKind::membership && kind <= FaultKind::snapshot_cut) ||
+         kind == FaultKind::stopped_replica;
 }
 
-FaultSet FaultSet::usual() {
-  FaultSet set;
-  for (std::size_t i = 0; i < fault_kinds; ++i) {
-    if (!beyond_promise(static_cast<FaultKind>(i))) set.add(static_cast<FaultKind>(i));
-  }
-  return set;
-}
+FaultSet FaultSet::usual() { return kinds_before(FaultKind::wild_clock); }
 
 std::expected<FaultSet, std::string> FaultSet::parse(std::string_view list) {
-  FaultSet set;
+  return parse(list, usual(), usual(), kinds_before(FaultKind::stopped_replica));
+}
+
+std::expected<FaultSet, std::string> FaultSet::parse(std::string_view list, FaultSet usual, FaultSet all,
+                                                     FaultSet known) {
+  FaultSet set = list.starts_with('-') ? usual : none();
   while (!list.empty()) {
     const std::size_t comma = std::min(list.find(','), list.size());
     std::string_view name = list.substr(0, comma);
     list.remove_prefix(std::min(comma + 1, list.size()));
+    if (name == "all" || name == "usual") set = name == "all" ? all : usual;
+    if (name == "all" || name == "usual" || name == "none") continue;
     const bool out = name.starts_with('-');
     if (out) name.remove_prefix(1);
-    if (name == "all" && !out) {
-      set = usual();
-    } else if (name != "none" || out) {
-      const auto* at = std::ranges::find(fault_table, name, &Row::name);
-      if (at == fault_table.end()) return std::unexpected(fmt::format("no fault is called '{}'", name));
-      const auto kind = static_cast<FaultKind>(at - fault_table.begin());
-      out ? set.remove(kind) : set.add(kind);
+    const auto* at = std::ranges::find(fault_table, name, &Row::name);
+    const auto kind = static_cast<FaultKind>(at - fault_table.begin());
+    if (at == fault_table.end() || !known.has(kind)) {
+      std::string names;
+      for (const FaultKind each : known.kinds())
+        names += (names.empty() ? "" : ", ") + std::string(to_string(each));
+      return std::unexpected(fmt::format("no fault is called '{}' here; there are: {}", name, names));
     }
+    out ? set.remove(kind) : set.add(kind);
   }
   return set;
 }

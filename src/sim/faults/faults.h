@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <initializer_list>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -68,8 +69,16 @@ enum class FaultKind : std::uint8_t {
   // Beyond what the protocols promise to survive; never drawn unless asked for.
   wild_clock,             // a clock runs faster or slower than the bound
   undetected_corruption,  // flipped frames are delivered
+  // Of arenas and pools. A run of keyspaces has them as forms of other kinds, and these only if asked.
+  crash,      // a process dies, and starts again with what was durable
+  stop,       // a machine goes for good
+  straggler,  // some messages arrive when their sender has long given up
+  cut,        // one link carries nothing, in one direction or both
+  stall,      // a disk does nothing, and does not fail
+  // Of pools only.
+  stopped_replica,  // one replica finds itself broken, and its node goes on
 };
-inline constexpr std::size_t fault_kinds = 47;
+inline constexpr std::size_t fault_kinds = 53;
 
 std::string_view to_string(FaultKind kind);
 std::string_view describe(FaultKind kind);
@@ -83,15 +92,29 @@ std::string_view describe(FaultKind kind);
 
 class FaultSet {
  public:
-  static FaultSet usual();  // all that is not beyond the promise
+  constexpr FaultSet() = default;
+  constexpr FaultSet(std::initializer_list<FaultKind> kinds) {
+    for (const FaultKind kind : kinds) add(kind);
+  }
+  static FaultSet usual();  // what a run of keyspaces draws from
   static FaultSet none() { return {}; }
-  // "all", "none", or kinds separated by commas, each with '-' in front to leave it out: "all,-drift".
-  static std::expected<FaultSet, std::string> parse(std::string_view list);
+  // "all", "usual", "none", or kinds separated by commas, each with '-' in front to leave it out:
+  // "all,-drift". A list that begins with '-' takes from the usual ones. An error names the kinds that are
+  // `known`.
+  static std::expected<FaultSet, std::string> parse(std::string_view list, FaultSet usual, FaultSet all,
+                                                    FaultSet known);
+  static std::expected<FaultSet, std::string> parse(std::string_view list);  // for a run of keyspaces
 
-  void add(FaultKind kind) { bits_ |= 1ULL << static_cast<unsigned>(kind); }
-  void remove(FaultKind kind) { bits_ &= ~(1ULL << static_cast<unsigned>(kind)); }
-  [[nodiscard]] bool has(FaultKind kind) const { return (bits_ >> static_cast<unsigned>(kind) & 1U) != 0; }
-  [[nodiscard]] bool empty() const { return bits_ == 0; }
+  constexpr void add(FaultKind kind) { bits_ |= 1ULL << static_cast<unsigned>(kind); }
+  constexpr void remove(FaultKind kind) { bits_ &= ~(1ULL << static_cast<unsigned>(kind)); }
+  [[nodiscard]] constexpr bool has(FaultKind kind) const {
+    return (bits_ >> static_cast<unsigned>(kind) & 1U) != 0;
+  }
+  [[nodiscard]] constexpr bool empty() const { return bits_ == 0; }
+  [[nodiscard]] constexpr FaultSet operator&(FaultSet other) const {
+    other.bits_ &= bits_;
+    return other;
+  }
   [[nodiscard]] std::vector<FaultKind> kinds() const;
   [[nodiscard]] std::string str() const;
   [[nodiscard]] std::uint64_t bits() const { return bits_; }

@@ -15,6 +15,13 @@ using FrameKind = std::uint8_t;
 inline constexpr std::uint64_t between_hosts = 16;  // more than there are frames of other kinds
 inline constexpr FrameKind frame_kind_count = between_hosts + Witness::kinds;
 
+// By how its encoding begins.
+template <class Kind>
+bool frame_is(const Bytes& frame) {
+  return !frame.empty() &&
+         frame.data()[0] == static_cast<char>(boost::mp11::mp_find<replica::Frame, Kind>::value);
+}
+
 // What a frame carries of the protocol, in its encoding; empty: nothing.
 inline Bytes protocol_message(const Bytes& frame) {
   static_assert(boost::mp11::mp_find<replica::Frame, replica::ProtocolFrame>::value == 0);

@@ -25,6 +25,7 @@ void Injector::begin(std::uint32_t number) {
   Rng rng = plan_->draws_of(number);
   if (Trace* trace = kernel_->trace)
     Trace::Line(*trace, kernel_->now, "fault").field("what", to_string(fault));
+  if (kernel_->narrator) kernel_->narrator(to_string(fault));
   plan_->course(number).begun = true;
   const bool waits_long = fault.kind == FaultKind::snapshot_cut || fault.kind == FaultKind::leader_hunt;
   if (fault.insists) insist_in(waits_long ? 150ms : 25ms, number);

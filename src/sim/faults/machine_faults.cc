@@ -65,6 +65,9 @@ void MachineFaults::strike(std::uint32_t number, Machine& machine, Duration last
     case FaultKind::kill: return supervisor_->stop(machine, Drive::Survival::cached, "killed", lasts);
     case FaultKind::power_loss:
       return lose_power(rng.chance(0.8) ? Drive::Survival::any : Drive::Survival::none);
+    case FaultKind::crash: return lose_power(Drive::Survival::any);
+    case FaultKind::stop: return supervisor_->lose(machine);
+    case FaultKind::stall: return machine.stall(true);
     case FaultKind::torn_write: return lose_power(Drive::Survival::torn);
     case FaultKind::reordered_writes: return lose_power(Drive::Survival::reordered);
     case FaultKind::version_skew: return change_release(machine, true, rng);
@@ -82,6 +85,7 @@ void MachineFaults::end(std::uint32_t number) {
   Rng rng(fault.seed + 1);
   switch (fault.kind) {
     case FaultKind::pause: return machine->resume();
+    case FaultKind::stall: return machine->stall(false);
     case FaultKind::slow_disk: return slow_down(number, false);
     case FaultKind::full_disk:
     case FaultKind::io_error:

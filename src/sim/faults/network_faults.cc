@@ -9,7 +9,8 @@ void NetworkFaults::begin(std::uint32_t number, Rng& rng) {
   const Fault& fault = (*plan_)[number];
   Links links = draw_links(fault.kind, rng);
   if (links.empty()) return;
-  if (fault.kind == FaultKind::partial && plan_->varies(number, 0.4)) {  // one link, in one direction or both
+  if (fault.kind == FaultKind::cut || (fault.kind == FaultKind::partial &&
+                                       plan_->varies(number, 0.4))) {  // one link, in one direction or both
     const auto [a, b] = links[rng.below(links.size())];
     links = {{a, b}};
     if (rng.chance(0.5)) links.emplace_back(b, a);
@@ -48,8 +49,9 @@ bool NetworkFaults::set_conditions(std::uint32_t number, bool on) {
     case FaultKind::reordering: network.reordering = on ? 0.1 + 0.9 * i : 0; return true;
     case FaultKind::undetected_corruption:
     case FaultKind::corruption: network.corruption = on ? 0.01 + 0.3 * i * i : 0; return true;
+    case FaultKind::straggler:
     case FaultKind::delay:
-      if (plan_->varies(number, 0.3)) {
+      if (fault.kind == FaultKind::straggler || plan_->varies(number, 0.3)) {
         network.stragglers = on ? 0.02 + 0.3 * i * i : 0;
       } else {
         network.slow = on ? 0.05 + 0.9 * i : 0;
@@ -77,6 +79,7 @@ NetworkFaults::Links NetworkFaults::draw_links(FaultKind kind, Rng& rng) const {
       case FaultKind::one_way: return alone ? (mute ? a : b) == lone : on_side(a) && !on_side(b);
       case FaultKind::isolation: return (a == lone && direction != 0) || (b == lone && direction != 1);
       case FaultKind::partial: return a < b && (bridge ? a != lone && b != lone : rng.chance(0.4));
+      case FaultKind::cut: return a == lone;
       default: return alone ? a == lone || b == lone : on_side(a) != on_side(b);
     }
   };

@@ -10,6 +10,7 @@ namespace {
 // What is over when the node has started again.
 bool is_death(FaultKind kind) {
   switch (kind) {
+    case FaultKind::crash:
     case FaultKind::kill:
     case FaultKind::power_loss:
     case FaultKind::torn_write:

@@ -7,7 +7,7 @@
 namespace quorate::sim {
 
 void Supervisor::start(Machine& machine) {
-  if (machine.up() || machine.gone()) return;
+  if (machine.up() || !machine.ready()) return;
   const DiskFaults& faults = faulty_drive(machine).faults();
   const std::uint64_t before = faults.operations();
   const auto started = machine.start();
@@ -19,6 +19,7 @@ void Supervisor::start(Machine& machine) {
 void Supervisor::refuses(Machine& machine, const std::string& why) {
   if (Trace* trace = kernel_->trace)
     Trace::Line(*trace, kernel_->now, "refused").field("node", machine.id().value).field("reason", why);
+  if (kernel_->narrator) kernel_->narrator(fmt::format("n{} refuses: {}", machine.id().value, why));
   FaultyDrive& drive = faulty_drive(machine);
   const auto drawn =
       drive.faults().struck() && rng_->chance(0.5) ? Drive::Survival::any : Drive::Survival::cached;
@@ -47,6 +48,11 @@ void Supervisor::stop(Machine& machine, Drive::Survival survival, const char* re
   plan_->stops(machine);
   machine.stop(survival, reason);
   start_in(down, machine);
+}
+
+void Supervisor::lose(Machine& machine) {
+  stop(machine, Drive::Survival::none, "the machine is gone", Duration(0));
+  machine.write_off();
 }
 
 void Supervisor::look() {

@@ -21,10 +21,11 @@ class Supervisor {
   Supervisor(Kernel& kernel, Plan& plan, Targets& targets, Rng& rng, std::optional<CrashPoint> crash)
       : kernel_(&kernel), plan_(&plan), targets_(&targets), rng_(&rng), crash_(crash) {}
 
-  void start(Machine& machine);  // unless it is up, or gone
+  void start(Machine& machine);  // unless it is up, or not ready
   // It starts again after `down`.
   void stop(Machine& machine, Drive::Survival survival, const char* reason, Duration down);
-  void look();  // after each step: at processes that have stopped themselves
+  void lose(Machine& machine);  // for good
+  void look();                  // after each step: at processes that have stopped themselves
 
   // When the faults are over.
   void read_all_states();

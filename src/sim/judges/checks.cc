@@ -8,18 +8,14 @@
 
 namespace quorate::sim {
 
-namespace {
-
 // A vote that nobody has seconded yet still stands.
 bool in_doubt(replica::Failure failure) {
   return failure == replica::Failure::timed_out || failure == replica::Failure::stopping ||
          failure == replica::Failure::unseconded;
 }
 
-}  // namespace
-
-Checks::Checks(const WorkloadModel& model, const Descriptor& first, std::span<const Descriptor> later)
-    : model_(&model),
+Checks::Checks(const WorkloadModel* model, const Descriptor& first, std::span<const Descriptor> later)
+    : model_(model),
       later_(later),
       protocol_(first.name),
       changes_(judges_.emplace_back(first, Index(), verdict_).copies()),
@@ -62,7 +58,7 @@ void Checks::damaged(NodeId node, const std::map<RecordKey, Bytes>& records) {
 }
 
 void Checks::lost(NodeId node) {
-  lost_ |= check::set_of(node);
+  lost_.insert(node);
   for (ProtocolJudge& judge : judges_) judge.lost(node);
 }
 
@@ -72,15 +68,23 @@ void Checks::wrote(NodeId node, Ticket ticket, const std::vector<Write>& writes)
   judges_[generation_of(node)].wrote(node, ticket, writes);
 }
 
+// A generation counts its own epochs, and acceptors may have one value under several ballots.
+bool Checks::one_epoch() const {
+  return ends_.empty() && last_judge().witness().nature().order == witness::Order::log;
+}
+
+// Some protocols take the epoch from their log instead, so a wrong one would reach no record.
+void Checks::offers(NodeId node, const SnapshotMeta& state) {
+  if (!lies(node) && one_epoch()) take("snapshot record", snapshots_.epoch_of(node, state));
+}
+
 // The log keeps everything behind the newest state that is durable. Else the node could not start again from
 // here, until it has flushed more.
 void Checks::judge_cut(NodeId node, const std::vector<Write>& writes) {
   for (const Write& write : writes) {
     const auto* cut = std::get_if<SnapshotTaken>(&write);
     if (cut == nullptr) continue;
-    // A generation counts its own epochs, and acceptors may have one value under several ballots.
-    const bool one_epoch = later_.empty() && last_judge().witness().nature().order == witness::Order::log;
-    take("snapshot record", snapshots_.recorded(node, cut->meta, one_epoch));
+    take("snapshot record", snapshots_.recorded(node, cut->meta, one_epoch()));
     if (cut->meta.index > states_[node])
       fail("whole log", "node " + to_string(node) + " cuts its log behind " + to_string(cut->meta.index) +
                             ", and only up to " + to_string(states_[node]) + " its state is durable");
@@ -138,7 +142,7 @@ void Checks::succeed(const replica::Command& command, const Entry& entry) {
     successions_.renewed();
     members = {asked->members, {}, {}};
     changed(entry, members);
-  } else {
+  } else if (!from_within_) {
     take("change of protocol", successions_.begun(command.id.origin, asked->to));
   }
   protocol_ = next->name;
@@ -147,14 +151,14 @@ void Checks::succeed(const replica::Command& command, const Entry& entry) {
   // Who has not come here yet may do so at any time, and vote with an empty log.
   const Recovered empty{{}, SnapshotMeta{entry.index, entry.epoch, members, {}}, {}};
   for (const Member& member : members.members) {
-    if ((lost_ & check::set_of(member.id)) == 0) judge.started(member.id, empty, members);
+    if (!lost_.contains(member.id)) judge.started(member.id, empty, members);
   }
 }
 
 void Checks::changed(const Entry& entry, Membership membership) {
   removal_.committed(entry.index, membership);
   snapshots_.changed(entry.index, membership);
-  take("changes", changes_.committed(entry.index, entry.epoch, membership));
+  if (!from_within_) take("changes", changes_.committed(entry.index, entry.epoch, membership));
   if (entry.index <= membership_index_) return;
   membership_index_ = entry.index;
   membership_ = std::move(membership);
@@ -184,7 +188,7 @@ void Checks::first_committed(const Entry& entry) {
     if (!admission_.admit(command)) continue;
     if (companion_ != nullptr) companion_->committed(command, entry.index);
     if (log_judge_ != nullptr) log_judge_->executed(entry.index, command.body);
-    const std::uint64_t id = model_->id_of(command.body);
+    const std::uint64_t id = model_ != nullptr ? model_->id_of(command.body) : 0;
     if (id != 0 && is_signed) ++signed_commands_;
     if (id != 0) take("refused means not done", durability_.committed(id, entry.index));
   }

@@ -6,6 +6,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <utility>
@@ -34,18 +35,26 @@
 
 namespace quorate::sim {
 
+[[nodiscard]] bool in_doubt(replica::Failure failure);  // the request may yet take effect
+
 class Checks {
  public:
   // The keyspace begins with `first`, and may change to those of `later`, which outlive the checks.
-  Checks(const WorkloadModel& model, const Descriptor& first, std::span<const Descriptor> later = {});
+  Checks(const WorkloadModel& model, const Descriptor& first, std::span<const Descriptor> later = {})
+      : Checks(&model, first, later) {}
+  // Without a model, the commands are of no clients.
+  Checks(const WorkloadModel* model, const Descriptor& first, std::span<const Descriptor> later);
 
   void fail(std::string property, std::string what) { verdict_.fail(std::move(property), std::move(what)); }
   [[nodiscard]] const std::optional<Verdict::Failure>& failure() const { return verdict_.failure(); }
+  void report_to(Verdict& above, std::string subject) { verdict_.report_to(above, std::move(subject)); }
 
+  // The nodes ask for changes of members and protocol themselves, so nobody tells the checks of the requests.
+  void asked_from_within() { from_within_ = true; }
   void tell(Companion& companion) { companion_ = &companion; }  // of commands
   void tell(LogJudge& judge) { log_judge_ = &judge; }           // likewise
   // This node does and says anything: nothing of it is judged, nor believed.
-  void distrust(NodeId node) { liars_ |= check::set_of(node); }
+  void distrust(NodeId node) { liars_.insert(node); }
   void founded(const Membership& initial);
   // A change of members is asked for; `change_ended` is to be told its number, and how it ended.
   [[nodiscard]] std::size_t change_asked(std::vector<Member> members) {
@@ -69,6 +78,7 @@ class Checks {
   // Its log was damaged, and is known to have been: these are its records, all that was left.
   void damaged(NodeId node, const std::map<RecordKey, Bytes>& records);
   void wrote(NodeId node, Ticket ticket, const std::vector<Write>& writes);
+  void offers(NodeId node, const SnapshotMeta& state);     // its host, to its protocol
   void durable(NodeId node, Ticket upto);                  // as the node is told
   void sends(NodeId node, NodeId to, const Bytes& frame);  // it leaves
   void lost(NodeId node);                                  // it will never come back
@@ -132,7 +142,7 @@ class Checks {
   [[nodiscard]] const check::LogCopies& copies() const { return judges_.back().copies(); }
 
  private:
-  [[nodiscard]] bool lies(NodeId node) const { return (liars_ & check::set_of(node)) != 0; }
+  [[nodiscard]] bool lies(NodeId node) const { return liars_.contains(node); }
   void take(const char* property, std::optional<std::string> broken) {
     if (broken) fail(property, std::move(*broken));
   }
@@ -145,6 +155,7 @@ class Checks {
   [[nodiscard]] Bytes open_signed(const Entry& entry);  // its batch
   [[nodiscard]] bool carried(const replica::Command& command, const replica::Succession& asked);
   void succeed(const replica::Command& command, const Entry& entry);
+  [[nodiscard]] bool one_epoch() const;
   void judge_cut(NodeId node, const std::vector<Write>& writes);
 
   const WorkloadModel* model_;
@@ -174,8 +185,9 @@ class Checks {
   Index membership_index_;
   std::map<NodeId, Restores> restores_;
   std::map<NodeId, Index> states_;  // durable up to here
-  check::NodeSet lost_ = 0;
-  check::NodeSet liars_ = 0;
+  std::set<NodeId> lost_;
+  std::set<NodeId> liars_;
+  bool from_within_ = false;
 };
 
 }  // namespace quorate::sim

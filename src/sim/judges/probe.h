@@ -23,6 +23,7 @@ class Probe {
   // The replica is about to hear that its writes up to this one are durable: what waited for them counts by
   // now, be it that a client is answered by it at once.
   virtual void durable(Instant now, Ticket upto) = 0;
+  [[nodiscard]] virtual bool stepped() const = 0;  // since its invariants were looked at
 };
 
 // `Told` is the Event of replicated_log or of byzantine_log. They differ in what is committed, and in states.
@@ -55,6 +56,8 @@ class ProbeOf final : public Driver<replicated_log::Request, Told>, public Probe
         asked_by(receive->from, *read);
     } else if (const auto* ask = std::get_if<Ask<replicated_log::Request>>(&input)) {
       if (const auto* read = std::get_if<replicated_log::ReadBarrier>(&ask->request)) asked(*read);
+      if (const auto* state = std::get_if<replicated_log::SnapshotAvailable>(&ask->request))
+        checks_->offers(node_, state->meta);
       // Where members may lie the host fetches states itself, and tells the checks.
       if (const auto* state = std::get_if<replicated_log::SnapshotReceived>(&ask->request);
           state && !byzantine)
@@ -67,6 +70,7 @@ class ProbeOf final : public Driver<replicated_log::Request, Told>, public Probe
     now_ = now;
     release(upto);
   }
+  [[nodiscard]] bool stepped() const override { return stepped_; }
   // Whether they hold can change with a step only.
   [[nodiscard]] std::optional<std::string> check_invariants() const override {
     return std::exchange(stepped_, false) ? inner_->check_invariants() : std::nullopt;
@@ -189,7 +193,7 @@ class ProbeOf final : public Driver<replicated_log::Request, Told>, public Probe
   std::vector<ReadJudge::Asked> asked_;
   std::map<NodeId, std::vector<ReadJudge::Asked>> of_others_;
   std::vector<Effect<Bytes, Told>> fresh_;
-  mutable bool stepped_ = false;  // since the invariants were looked at
+  mutable bool stepped_ = false;
   Gate<Told> gate_;
 };
 

@@ -18,10 +18,7 @@ std::optional<std::string> ReadJudge::ready(NodeId node, const Asked& asked, Ind
   if (asked.latest > asked.leads)
     return fmt::format("node {} confirms a read as leader of epoch {}, but epoch {} had one before",
                        node.value, asked.leads.value, asked.latest.value);
-  const auto& known = confirmed_[node.value - 1];
-  const auto heard = [&](NodeId id) {
-    return id == node ? micros(now) : id.value <= most_nodes ? known[id.value - 1] : 0;
-  };
+  const auto heard = [&](NodeId id) { return id == node ? micros(now) : known(node, id).confirmed; };
   const auto voters = membership.voters();
   const Micros round = rule.flexible()
                            ? quorum::agreed_by(rule.to_write(voters.size()), voters, micros(now), heard)

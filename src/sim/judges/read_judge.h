@@ -13,16 +13,16 @@
 #pragma once
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "check/quorum_rule.h"
 #include "core/membership.h"
 #include "core/replicated_log.h"
-#include "sim/kernel/network.h"
 
 namespace quorate::sim {
 
@@ -31,14 +31,15 @@ class ReadJudge {
   using Stamp = std::uint64_t;
 
   // A node sends a frame, at this time of its own clock.
-  [[nodiscard]] Stamp stamp(std::uint32_t from, std::uint32_t to, Instant local) const {
-    return std::uint64_t{micros(local)} << 32U | heard_[from][to];
+  [[nodiscard]] Stamp stamp(NodeId from, NodeId to, Instant local) const {
+    return std::uint64_t{micros(local)} << 32U | known(from, to).heard;
   }
   // Another looks at it.
-  void arrived(std::uint32_t from, std::uint32_t at, Stamp stamp) {
+  void arrived(NodeId from, NodeId at, Stamp stamp) {
     const auto raise = [](Micros& mark, std::uint64_t to) { mark = std::max(mark, static_cast<Micros>(to)); };
-    raise(heard_[at][from], stamp >> 32U);
-    raise(confirmed_[at][from], stamp & 0xffffffffU);
+    Known& its = known_[{at, from}];
+    raise(its.heard, stamp >> 32U);
+    raise(its.confirmed, stamp & 0xffffffffU);
   }
 
   struct Asked {
@@ -60,10 +61,16 @@ class ReadJudge {
   static Micros micros(Instant local) {
     return static_cast<Micros>(local.time_since_epoch() / std::chrono::microseconds(1));
   }
-  using Matrix = std::array<std::array<Micros, most_nodes>, most_nodes>;
+  struct Known {           // by a, of b
+    Micros heard = 0;      // a heard what b sent then, by the clock of b
+    Micros confirmed = 0;  // a was told by b that b heard what a sent then, by the clock of a
+  };
+  [[nodiscard]] Known known(NodeId by, NodeId of) const {
+    const auto found = known_.find({by, of});
+    return found == known_.end() ? Known() : found->second;
+  }
 
-  Matrix heard_{};      // [a][b]: a heard what b sent then, by the clock of b
-  Matrix confirmed_{};  // [a][b]: a was told by b that b heard what a sent then, by the clock of a
+  std::map<std::pair<NodeId, NodeId>, Known> known_;
 };
 
 }  // namespace quorate::sim

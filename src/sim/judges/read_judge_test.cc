@@ -18,8 +18,8 @@ class ReadJudgeTest : public testing::Test {
   static Instant at(Duration time) { return Instant(1h + time); }
   // The leader sends at `sent`, node 2 answers, and the answer arrives.
   void round_trip(Duration sent) {
-    judge_.arrived(0, 1, judge_.stamp(0, 1, at(sent)));
-    judge_.arrived(1, 0, judge_.stamp(1, 0, Instant(5s)));
+    judge_.arrived(NodeId(1), NodeId(2), judge_.stamp(NodeId(1), NodeId(2), at(sent)));
+    judge_.arrived(NodeId(2), NodeId(1), judge_.stamp(NodeId(2), NodeId(1), Instant(5s)));
   }
   bool accepts(ReadMode mode, Duration asked, Duration now, Epoch latest = Epoch(3)) {
     const ReadJudge::Asked read{1, mode, at(asked), Epoch(3), latest, Index(7)};
@@ -42,10 +42,11 @@ TEST_F(ReadJudgeTest, FindsARoundTripThatBeganBeforeTheRead) {
 }
 
 TEST_F(ReadJudgeTest, FindsAnAnswerThatKnowsNothingOfTheRead) {
-  const auto early = judge_.stamp(1, 0, Instant(5s));
+  const auto early = judge_.stamp(NodeId(2), NodeId(1), Instant(5s));
   round_trip(20ms);
-  judge_.arrived(0, 1, judge_.stamp(0, 1, at(40ms)));  // heard, and the answer to it is lost
-  judge_.arrived(1, 0, early);
+  judge_.arrived(NodeId(1), NodeId(2),
+                 judge_.stamp(NodeId(1), NodeId(2), at(40ms)));  // heard, and the answer to it is lost
+  judge_.arrived(NodeId(2), NodeId(1), early);
   EXPECT_FALSE(accepts(ReadMode::quorum, 30ms, 50ms));
 }
 

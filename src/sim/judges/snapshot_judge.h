@@ -28,16 +28,18 @@ class SnapshotJudge {
   [[nodiscard]] std::optional<std::string> recorded(NodeId node, const SnapshotMeta& meta,
                                                     bool one_epoch) const {
     if (meta.index.none() || meta.index > last_) return std::nullopt;
-    const auto wrong = [&](const std::string& what) {
-      return fmt::format("node {} records a snapshot at {} with {}", node.value, meta.index.value, what);
-    };
-    if (const Epoch* epoch = as_of(epochs_, meta.index);
-        one_epoch && epoch != nullptr && *epoch != meta.epoch)
-      return wrong(fmt::format("epoch {}, and that entry has {}", meta.epoch.value, epoch->value));
+    if (auto wrong = one_epoch ? epoch_of(node, meta) : std::nullopt) return wrong;
     const Membership* members = as_of(memberships_, meta.index);
     if (members != nullptr && *members != meta.membership && !replayed_with(meta))
-      return wrong("other members than the log has there");
+      return fmt::format("node {} records a snapshot at {} with other members than the log has there",
+                         node.value, meta.index.value);
     return std::nullopt;
+  }
+  [[nodiscard]] std::optional<std::string> epoch_of(NodeId node, const SnapshotMeta& meta) const {
+    const Epoch* epoch = meta.index > last_ ? nullptr : as_of(epochs_, meta.index);
+    if (epoch == nullptr || *epoch == meta.epoch) return std::nullopt;
+    return fmt::format("node {} records a snapshot at {} with epoch {}, and that entry has {}", node.value,
+                       meta.index.value, meta.epoch.value, epoch->value);
   }
 
  private:

@@ -112,6 +112,7 @@ Drive::Flushed FaultyDrive::flush(storage::Engine::FlushJob job, Rng& rng) {
   const bool cut = fault == Kind::power_cut;
   const auto failed = std::unexpected(
       storage::IoError{storage::IoErrorKind::failed, cut ? "power cut" : "Input/output error"});
+  if (cut) machine_->halt("power cut");  // a pool would stop one replica only
   if (fault != Kind::none && !(cut && rng.chance(0.5))) return {false, failed};
   if (auto flushed = job(); !flushed) return {false, std::move(flushed)};
   return cut ? Flushed{true, failed} : Flushed{true, {}};
@@ -240,7 +241,7 @@ std::expected<Duration, std::string> FaultyDrive::sync(Rng& rng) {
 void FaultyDrive::read_log_again() {
   const bool sound =
       !faults_.struck() && !faults_.lies().damaged() && !disk_.spoiled() && !disk_.shows_unwritten();
-  if (!std::exchange(renamed_, false) || !sound) return;
+  if (!std::exchange(renamed_, false) || !sound || ++renames_ % settings_.reread_every != 0) return;
   const auto copy = disk_.clone();
   const auto opened = storage::Wal::open(*copy, log_config());
   DurableShadow shadow = shadow_;

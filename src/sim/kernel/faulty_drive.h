@@ -22,8 +22,9 @@ class FaultyDrive final : public Drive {
  public:
   struct Settings {
     std::uint64_t segment_bytes = 64U << 10U;
-    Duration sync_time = 200us;  // mean
-    Duration flush_time = 1ms;   // mean
+    Duration sync_time = 200us;      // mean
+    Duration flush_time = 1ms;       // mean
+    std::uint32_t reread_every = 1;  // so many-th time that a segment begins or ends, the log is read again
   };
   explicit FaultyDrive(Settings settings);
 
@@ -96,6 +97,7 @@ class FaultyDrive final : public Drive {
   bool looking_ = false;               // at names only: no fault strikes
   std::optional<std::string> damage_;  // why the log was not opened
   std::uint64_t lies_at_start_ = 0;
+  std::uint32_t renames_ = 0;
   int refusals_ = 0;
   bool silent_loss_ = false;
 };

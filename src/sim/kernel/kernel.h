@@ -3,7 +3,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -39,7 +41,8 @@ struct Kernel {
   Network network;
   std::vector<std::unique_ptr<Machine>> machines;
   Trace* trace;
-  Verdict verdict;                   // of what is judged below the groups
+  std::function<void(const std::string&)> narrator;  // hears of faults and deaths, if there is one
+  Verdict verdict;                                   // of what is judged below the groups
   bool handshakes = false;           // nodes compare their keyspaces before they take each other's frames
   bool halts = false;                // a process said that it must stop, and nobody looked after it yet
   std::uint32_t losing_answers = 0;  // so many faults keep answers from reaching operators

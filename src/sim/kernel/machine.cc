@@ -70,6 +70,7 @@ std::expected<void, std::string> Machine::start() {
 void Machine::stop(Drive::Survival survival, const char* reason) {
   if (kernel_->trace != nullptr)
     Trace::Line(*kernel_->trace, kernel_->now, "down").field("node", id().value).field("reason", reason);
+  if (kernel_->narrator) kernel_->narrator("n" + to_string(id()) + " goes down: " + reason);
   stamp_ = ++kernel_->stamps;
   paused_ = false;
   for (const Event& event : std::exchange(held_, {})) {

@@ -30,15 +30,17 @@ class Machine final : private node::Tap {
 
   void host(KeyspaceId group, Tenant& tenant) { tenants_[group] = &tenant; }
   void host_all(Tenant& tenant) { tenants_[KeyspaceId()] = &tenant; }  // every group that has no other
-  [[nodiscard]] Tenant* tenant(KeyspaceId group) const;                // null if it does not host that group
+  void evict(KeyspaceId group) { tenants_.erase(group); }
+  [[nodiscard]] Tenant* tenant(KeyspaceId group) const;  // null if it does not host that group
   [[nodiscard]] const std::map<KeyspaceId, Tenant*>& tenants() const { return tenants_; }
 
   // Starts a process, or tells why the node refuses. Then the machine is to be stopped.
   [[nodiscard]] std::expected<void, std::string> start();
   // The process dies, also within a step. `survival` is of what the disk was not told to sync.
   void stop(Drive::Survival survival, const char* reason);
-  void end_process();  // and nothing else happens
-  void write_off();    // it never starts again
+  void end_process();                             // and nothing else happens
+  void set_ready(bool ready) { ready_ = ready; }  // else nobody starts it yet
+  void write_off();                               // it never starts again
   // The process must stop, and whoever runs the machine does that after the step.
   void halt(const std::string& reason);
   void die(const std::string& reason);  // the same, and nobody sees what it does until then
@@ -56,6 +58,7 @@ class Machine final : private node::Tap {
   [[nodiscard]] NodeId id() const { return NodeId(slot_ + 1); }
   [[nodiscard]] bool up() const { return process_ != nullptr; }
   [[nodiscard]] bool gone() const { return gone_; }
+  [[nodiscard]] bool ready() const { return ready_ && !gone_; }
   [[nodiscard]] bool paused() const { return paused_; }
   [[nodiscard]] bool stalled() const { return stalled_; }
   [[nodiscard]] bool dead() const { return dead_; }
@@ -111,6 +114,7 @@ class Machine final : private node::Tap {
   bool stalled_ = false;
   bool dead_ = false;
   bool gone_ = false;
+  bool ready_ = true;
 };
 
 }  // namespace quorate::sim

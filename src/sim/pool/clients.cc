@@ -68,23 +68,31 @@ void Clients::ask(const std::string& name, std::uint64_t key, OpKind kind, std::
   const std::string full = name + "/" + std::to_string(key);
   history_.push_back({.client = place, .kind = kind, .key = full, .invoked = ++order_});
   ++open_;
+  const Machine* machine = &at->machine();
   if (kind == OpKind::get) {
     using Mode = replicated_log::ReadMode;
     keyspace->read(
-        scene_->rng.chance(0.5) ? Mode::lease : Mode::quorum,
-        [this, place, keyspace, full, then = std::move(then)](const replica::Outcome<Index>& fresh) {
-          end(place, fresh ? std::optional(keyspace->model().query(Bytes::copy(full))) : std::nullopt, then);
+        scene_->leases && scene_->rng.chance(0.5) ? Mode::lease : Mode::quorum,
+        [this, place, keyspace, machine, full, then = std::move(then)](const replica::Outcome<Index>& fresh) {
+          const auto result =
+              fresh ? std::optional(keyspace->model().query(Bytes::copy(full))) : std::nullopt;
+          end(place, machine->dead() ? std::nullopt : result, then);
         });
   } else {
     check::Operation& op = history_.back();
     op.argument = std::to_string(place);
     if (kind == OpKind::cas) op.expected = seen_[full];
-    const RegisterCommand command{kind, place, Bytes::copy(full), Bytes::copy(op.argument),
+    const RegisterCommand command{kind, place + 1, Bytes::copy(full), Bytes::copy(op.argument),
                                   op.expected ? std::optional(Bytes::copy(*op.expected)) : std::nullopt};
-    keyspace->propose(codec::encode(command),
-                      [this, place, then = std::move(then)](const replica::Outcome<Bytes>& outcome) {
-                        end(place, outcome ? std::optional(*outcome) : std::nullopt, then);
-                      });
+    Checks* checks = &scene_->judge.group(name).checks;
+    auto done = [this, place, machine, checks,
+                 then = std::move(then)](const replica::Outcome<Bytes>& outcome) {
+      if (machine->dead()) return end(place, std::nullopt, then);
+      if (outcome) checks->acknowledged(place + 1);
+      if (!outcome && !in_doubt(outcome.error())) checks->refused(place + 1);
+      end(place, outcome ? std::optional(*outcome) : std::nullopt, then);
+    };
+    keyspace->propose(codec::encode(command), std::move(done));
   }
   at->machine().settle();
 }

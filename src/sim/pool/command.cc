@@ -34,6 +34,8 @@ class Sweep {
     fmt::print("{} nodes, {} keyspaces, {} replicas erased, {} operations acknowledged, {:.1f} M events\n",
                sum_.nodes, sum_.keyspaces, sum_.erased, sum_.acknowledged,
                static_cast<double>(sum_.events) / 1e6);
+    fmt::print("judged: {} leaders, {} entries; {} of {} kinds of fault struck\n", sum_.epochs,
+               sum_.committed, sum_.struck.kinds().size(), options_->faults.kinds().size());
     fmt::print("{} keyspaces lost their leader at rest; the slowest had another after {} ms\n", sum_.orphans,
                sum_.orphaned_for / 1ms);
     fmt::print("pool: {} seeds, {} passed, {} failed\n", begun_, begun_ - failed_, failed_);
@@ -54,6 +56,9 @@ class Sweep {
     sum_.nodes += result.nodes;
     sum_.keyspaces += result.keyspaces;
     sum_.erased += result.erased;
+    sum_.epochs += result.epochs;
+    sum_.committed += result.committed;
+    for (const FaultKind kind : result.struck.kinds()) sum_.struck.add(kind);
     sum_.orphans += result.orphans;
     sum_.orphaned_for = std::max(sum_.orphaned_for, result.orphaned_for);
     if (result.ok()) return;
@@ -82,6 +87,8 @@ int pool_main(std::vector<std::string> args, const std::function<bool(CLI::App&)
       "1");
   Options options;
   std::string range = "1..20";
+  std::string faults = "all";
+  std::uint32_t seconds = 25;
   bool calm = false;
   bool verbose = false;
   bool keeps_going = false;
@@ -95,7 +102,11 @@ int pool_main(std::vector<std::string> args, const std::function<bool(CLI::App&)
       ->check(CLI::Range(1, 5000));
   app.add_option("--protocol", options.protocol, "of all keyspaces (by the seed)")
       ->check(CLI::IsMember(protocols));
-  app.add_flag("--no-faults", calm, "only clients and operators");
+  app.add_option("--seconds", seconds, "for so long operators and faults are at work (25)")
+      ->check(CLI::Range(1, 300));
+  app.add_option("--faults", faults, "allowed faults, or all, or none; -KIND leaves one out (all)")
+      ->type_name("KIND,...");
+  app.add_flag("--no-faults", calm, "only clients and operators")->excludes("--faults");
   app.add_option("--jobs", jobs, "threads (one for each core)")->check(CLI::Range(1, 1024));
   app.add_flag("--keep-going", keeps_going, "do not stop at the first seed that fails");
   app.add_flag("--verbose", verbose, "print what nodes and operators do");
@@ -111,9 +122,18 @@ int pool_main(std::vector<std::string> args, const std::function<bool(CLI::App&)
     std::fputs("quorate sim pool: --seeds must be a number, or FIRST..LAST\n", stderr);
     return 2;
   }
-  options.faults = !calm;
+  const auto allowed =
+      FaultSet::parse(calm ? "none" : faults, known_faults(), known_faults(), known_faults());
+  if (!allowed) {
+    fmt::print(stderr, "quorate sim pool: {}\n", allowed.error());
+    return 2;
+  }
+  options.faults = *allowed;
+  options.storm = std::chrono::seconds(seconds);
   if (verbose) options.say = [](const std::string& line) { fmt::print("{}\n", line); };
   std::string same = calm ? " --no-faults" : "";
+  if (faults != "all") same += " --faults " + faults;
+  if (options.storm != Options().storm) same += fmt::format(" --seconds {}", seconds);
   if (options.nodes != 0) same += fmt::format(" --nodes {}", options.nodes);
   if (options.keyspaces != 0) same += fmt::format(" --keyspaces {}", options.keyspaces);
   if (!options.protocol.empty()) same += " --protocol " + options.protocol;

@@ -1,130 +1,171 @@
 #include "sim/pool/harm.h"
 
 #include <algorithm>
+#include <utility>
 
-#include <fmt/format.h>
-
-#include "registry/registry.h"
 #include "sim/kernel/draw.h"
 
 namespace quorate::sim::pool {
 
-void Harm::strike() {
-  if (healed_) return;
-  Rng& rng = scene_->rng;
-  scene_->in(exponential(rng, scene_->plot.large ? 200ms : 900ms), [this] { strike(); });
-  Resident* victim = scene_->any_that_runs();
-  if (victim == nullptr) return;
-  Machine& machine = victim->machine();
-  const Duration lasts = log_uniform(rng, 20ms, 10s);
-  switch (rng.below(12)) {
-    case 0:
-    case 1:
-    case 2: return crash(*victim, lasts);
-    case 3:
-    case 4:
-    case 5: return cut(*victim, lasts);
-    case 6: return spoil_network(lasts / 3);
-    case 7:
-      scene_->say(fmt::format("n{} pauses", victim->id().value));
-      machine.pause();
-      return scene_->in(lasts, [&machine] { machine.resume(); });
-    case 8:
-      scene_->say(fmt::format("n{}'s disk stalls", victim->id().value));
-      machine.stall(true);
-      return scene_->in(lasts / 2, [&machine] { machine.stall(false); });
-    case 9: return stop_a_replica(*victim);
-    case 10: return lose(*victim);
-    default:
-      if (!rng.chance(scene_->plot.large ? 0.02 : 0.3)) return;
-      for (const auto& each : scene_->residents) crash(*each, log_uniform(rng, 20ms, 1s));
+// Operators change the members anyway. The other ambushes need to know the one leader of a run.
+FaultSet known_faults() {
+  using enum FaultKind;
+  FaultSet kinds = FaultSet::usual();
+  for (const auto kind :
+       {membership, replacement, hold_back, usurper, sleeping_leader, late_bridge, deaf_leader})
+    kinds.remove(kind);
+  for (const auto kind : {crash, stop, straggler, cut, stall, stopped_replica}) kinds.add(kind);
+  return kinds;
+}
+
+Harm::Harm(Scene& scene, Operators& operators) : scene_(&scene), operators_(&operators) {
+  scene.supervisor = &supervisor_;
+  scene.injector = &injector_;
+  scene.reveals = [this](FaultKind kind, const Machine& at) { spring(kind, at); };
+}
+
+// One plan after the other, each as for a run of one keyspace. Some faults last longer than there: a pool
+// takes seconds to give a node up. A large pool has more machines that can fail.
+void Harm::plan(Moment from, Moment until) {
+  constexpr Duration window = 6s;
+  Rng rng = scene_->rng.fork();
+  FaultSet allowed = scene_->options.faults;
+  // Leases rest on clocks that do not jump.
+  scene_->leases = !allowed.has(FaultKind::clock_jump) || rng.chance(0.7);
+  if (scene_->leases) allowed.remove(FaultKind::clock_jump);
+  scene_->forgetful = allowed.has(FaultKind::loss) && rng.chance(0.5);
+  FaultSet of_one = allowed;
+  for (const FaultKind kind : allowed.kinds()) {
+    if (of_the_network(kind) || kind == FaultKind::restart_all) of_one.remove(kind);
   }
-}
-
-void Harm::crash(Resident& victim, Duration lasts) {
-  if (!victim.machine().up()) return;
-  victim.stop("crash");
-  scene_->in(lasts, [&victim] { victim.start(); });
-}
-
-// One node from all, half from half, or only what one node sends or gets.
-void Harm::cut(const Resident& victim, Duration lasts) {
-  const std::uint32_t slot = victim.machine().slot();
-  const std::uint64_t sides = scene_->rng.next();
-  const std::uint64_t kind = scene_->rng.below(4);
-  const std::uint64_t name = ++walls_;
-  scene_->say(fmt::format("wall {} of kind {} at n{} for {} ms", name, kind, slot + 1, lasts / 1ms));
-  scene_->kernel.network.build(name, [=](std::uint32_t from, std::uint32_t to) {
-    if (kind == 0) return ((sides >> (from % 64) ^ sides >> (to % 64)) & 1U) != 0;
-    return (kind != 1 && from == slot) || (kind != 2 && to == slot);
-  });
-  scene_->in(lasts, [this, name] { scene_->kernel.network.pull_down(name); });
-}
-
-void Harm::spoil_network(Duration lasts) {
-  scene_->say(fmt::format("the network is bad for {} ms", lasts / 1ms));
-  Network::Conditions& now = scene_->kernel.network.conditions();
-  now.loss = 0.15;
-  now.duplication = now.stragglers = 0.03;
-  now.reordering = 0.2;
-  scene_->in(lasts, [this] { scene_->kernel.network.conditions() = scene_->kernel.network.usual(); });
-}
-
-// As a replica does that finds itself broken. Its data is whole, so it works again after a restart.
-void Harm::stop_a_replica(Resident& victim) {
-  std::vector<node::Keyspace*> open;
-  for (const auto& [serial, row] : victim.pool().atlas().keyspaces()) {
-    node::Keyspace* keyspace = victim.pool().replica(serial);
-    if (keyspace != nullptr && (keyspace->seated() || !row.pinned))
-      open.push_back(keyspace);  // else the node halts
+  std::vector<Fault> faults;
+  for (Moment at = from; at < until; at += window) {
+    for (int layer = 0; layer < (scene_->plot.large ? 3 : 1); ++layer) {
+      for (Fault fault : plan_faults(rng, layer == 0 ? allowed : of_one, std::min(window, until - at))) {
+        const auto stretch = static_cast<std::int64_t>(rng.chance(0.2) ? rng.between(2, 16) : 1);
+        const Duration lasts = (fault.until - fault.from) * stretch;
+        fault.from += at;
+        fault.until = std::min(fault.from + lasts, until);
+        faults.push_back(fault);
+      }
+    }
   }
-  if (open.empty()) return;
-  node::Keyspace& keyspace = *scene_->one_of(open);
-  victim.has_stopped_replica = true;
-  victim.machine().node().fail(keyspace, "keyspace '" + keyspace.name() + "' " + Resident::told_to_stop);
-}
-
-// A replica that has stopped may be replaced, and for that time its keyspace has only two.
-bool Harm::can_bear_a_loss() const {
-  const cluster::Atlas* atlas = scene_->newest_atlas();
-  if (lost_ || !scene_->plot.sturdy || !operators_->has_set_up() || !operators_->may_spare_one())
-    return false;
-  return std::ranges::all_of(atlas->keyspaces(), [this](const auto& each) {
-    return each.second.count(cluster::Stage::voting) >= 3 &&
-           scene_->judge.members_of(each.second.spec.name).voters().size() >= 3;
-  });
-}
-
-// The whole machine, or one state. Where that is the state of the file's keyspace, the node repairs its log.
-void Harm::lose(Resident& victim) {
-  if (!can_bear_a_loss()) return;
-  lost_ = true;
-  operators_->spared(victim.id());
-  victim.stop("it loses data");
-  const auto states = victim.drive().states_held().value();
-  if (states.empty() || scene_->rng.chance(0.4)) return victim.write_off();
-  const std::string state = scene_->rng.chance(0.4) ? states.back() : scene_->one_of(states);
-  scene_->say(fmt::format("n{} loses the state {}", victim.id().value, state));
-  victim.drive().lose_state(state);
-  victim.may_refuse =
-      state == file_keyspace && std::ranges::any_of(scene_->plot.protocols, [](const auto& name) {
-        return (*registry::find(name))->rejoin == nullptr;
-      });
-  scene_->in(log_uniform(scene_->rng, 20ms, 3s), [&victim] { victim.start(); });
+  plan_.lay(std::move(faults), std::nullopt);
 }
 
 // A replica that has stopped and can not be replaced needs a restart of its node.
 void Harm::heal() {
-  healed_ = true;
   scene_->say("all heals");
-  scene_->kernel.network.heal();
-  for (std::uint64_t name = 1; name <= walls_; ++name) scene_->kernel.network.pull_down(name);
+  scene_->forgetful = false;
+  injector_.heal();
   for (const auto& each : scene_->residents) {
-    each->machine().resume();
-    each->machine().stall(false);
-    if (each->machine().up() && each->has_stopped_replica) each->stop("restart");
-    each->start();
+    if (each->has_stopped_replica) supervisor_.stop(each->machine(), Drive::Survival::cached, "restart", 1ms);
   }
+}
+
+// The one loss of data.
+
+// A replica that has stopped may be replaced, and for that time its keyspace has only two.
+bool Harm::can_bear_a_loss() const {
+  const cluster::Atlas* atlas = scene_->newest_atlas();
+  if (atlas == nullptr || !scene_->plot.sturdy || !operators_->has_set_up() || !operators_->may_spare_one() ||
+      std::ranges::any_of(scene_->residents, [](const auto& each) { return each->has_stopped_replica; }))
+    return false;
+  return std::ranges::all_of(atlas->keyspaces(), [this](const auto& each) {
+    return each.second.count(cluster::Stage::voting) >= 3 &&
+           scene_->judge.voters_of(each.second.spec.name) >= 3;
+  });
+}
+
+Machine* Harm::any_victim(Rng& /*rng*/) {
+  if (scene_->victim == nullptr && can_bear_a_loss()) {
+    scene_->victim = scene_->any_that_runs();
+    if (scene_->victim != nullptr) operators_->spared(scene_->victim->id());
+  }
+  return scene_->victim != nullptr ? &scene_->victim->machine() : nullptr;
+}
+
+// Where that is the state of the file's keyspace, the node repairs its log.
+std::string Harm::draw_state(Machine& machine, const Fault& fault) {
+  const auto states = faulty_drive(machine).states_held().value();
+  Rng rng(~fault.seed);
+  if (states.empty()) return file_keyspace;
+  return rng.chance(0.4) ? states.back() : states[rng.below(states.size())];
+}
+
+void Harm::set_release(const Machine& machine, bool newer) {
+  scene_->residents[machine.slot()]->set_newer(newer);
+}
+
+void Harm::fail(const char* property, std::string what) {
+  scene_->kernel.verdict.fail(property, std::move(what));
+}
+
+// Faults that aim at members.
+
+void Harm::begin(std::uint32_t number, Rng& rng) {
+  switch (const FaultKind kind = plan_[number].kind) {
+    case FaultKind::stopped_replica: return stop_a_replica(number, rng);
+    case FaultKind::transfer: return hand_over(number, rng);
+    default: traps_[kind] = number;
+  }
+}
+
+void Harm::end(std::uint32_t number) {
+  std::erase_if(traps_, [number](const auto& trap) { return trap.second == number; });
+}
+
+void Harm::spring(FaultKind kind, const Machine& at) {
+  const auto trap = traps_.find(kind);
+  const bool at_once = kind == FaultKind::crash_after_send;
+  if (trap == traps_.end() || !scene_->rng.chance(at_once ? 0.01 : 0.5)) return;
+  plan_.go_on(at_once ? Duration(0) : scene_->rng.between(0ms, 4ms), trap->second, at.slot());
+  traps_.erase(trap);
+}
+
+void Harm::go_on(std::uint32_t number, std::uint32_t slot) {
+  if (plan_.over()) return;
+  Machine& machine = *scene_->kernel.machines[slot];
+  plan_.took_down(number, machine);
+  supervisor_.stop(machine, Drive::Survival::none, "power loss", log_uniform(scene_->rng, 1ms, 2s));
+}
+
+// As a replica does that finds itself broken. Its data is whole, so it works again after a restart.
+void Harm::stop_a_replica(std::uint32_t number, Rng& rng) {
+  Resident* at = scene_->victim == nullptr ? scene_->any_that_runs() : nullptr;
+  if (at == nullptr) return;
+  std::vector<node::Keyspace*> open;
+  for (const auto& [serial, row] : at->pool().atlas().keyspaces()) {
+    node::Keyspace* keyspace = at->pool().replica(serial);
+    if (keyspace != nullptr && (keyspace->seated() || !row.pinned))
+      open.push_back(keyspace);  // else the node halts
+  }
+  if (open.empty()) return;
+  node::Keyspace& keyspace = *open[rng.below(open.size())];
+  plan_.took_effect(number);
+  at->machine().node().fail(keyspace, "keyspace '" + keyspace.name() + "' " + Resident::told_to_stop);
+}
+
+void Harm::hand_over(std::uint32_t number, Rng& rng) {
+  Resident* at = scene_->any_that_runs();
+  if (at == nullptr) return;
+  std::vector<std::pair<node::Keyspace*, NodeId>> choices;
+  for (const auto& [serial, row] : at->pool().atlas().keyspaces()) {
+    node::Keyspace* keyspace = at->pool().replica(serial);
+    for (const cluster::Seat& seat : row.seats) {
+      if (keyspace != nullptr) choices.emplace_back(keyspace, seat.id);
+    }
+  }
+  if (choices.empty()) return;
+  const auto choice = choices[rng.below(choices.size())];
+  plan_.took_effect(number);
+  choice.first->transfer(choice.second, [this, number, choice](const replica::Outcome<Bytes>& outcome) {
+    plan_.ended(number);
+    const auto& [keyspace, to] = choice;
+    if (outcome)
+      scene_->judge.group(keyspace->name()).checks.handed_over(keyspace->self(), to, keyspace->epoch());
+  });
+  at->machine().settle();
 }
 
 }  // namespace quorate::sim::pool

@@ -5,43 +5,58 @@
 #include <fmt/format.h>
 
 #include "core/codec.h"
+#include "registry/registry.h"
+#include "sim/workloads/register_model.h"
 
 namespace quorate::sim::pool {
 
-void Judge::applied(const std::string& keyspace, Index index, const Bytes& digest) {
-  if (keyspaces_[keyspace].digests.try_emplace(index, digest).first->second != digest)
-    verdict_->fail("one state", fmt::format("replicas of {} differ behind entry {}", keyspace, index.value));
+Judge::Judge(Verdict& verdict) : verdict_(&verdict), registers_(make_register_workload()) {}
+
+Judge::Group::Group(std::string its_name, const WorkloadModel* model, const Descriptor& first)
+    : name(std::move(its_name)), checks(model, first, registry::all()) {
+  checks.asked_from_within();
 }
 
-void Judge::opened(const std::string& keyspace, NodeId member, bool empty) {
-  Known& known = keyspaces_[keyspace];
-  const bool again = !known.opened.insert(member).second;
-  if (known.erased.contains(member) || (again && empty))
+Judge::Group& Judge::group(const std::string& name, const Descriptor& first) {
+  const auto [at, fresh] =
+      groups_.try_emplace(name, name, name == directory_name ? nullptr : registers_.get(), first);
+  if (fresh) at->second.checks.report_to(*verdict_, "keyspace " + name + ": ");
+  return at->second;
+}
+
+void Judge::opened(Group& group, NodeId member, const Membership& initial, bool empty) {
+  if (!initial.members.empty() && !std::exchange(group.founded, true)) group.checks.founded(initial);
+  const bool again = !group.opened.insert(member).second;
+  if (group.erased.contains(member) || (again && empty))
     verdict_->fail("a seat is used once",
-                   fmt::format("member {:x} of {} begins anew", member.value, keyspace));
+                   fmt::format("member {:x} of {} begins anew", member.value, group.name));
 }
 
-void Judge::members(const std::string& keyspace, Place place, const Membership& membership) {
-  Known& known = keyspaces_[keyspace];
+void Judge::members(Group& group, Place place, const Membership& membership) {
   const bool final = !membership.members.empty() && !membership.joint() && membership.departing.empty();
-  if (!final || place < known.members_at) return;
-  known.members = membership;
-  known.members_at = place;
-  check_members(keyspace, known);
+  if (!final || place < group.members_at) return;
+  group.members = membership;
+  group.members_at = place;
+  check_members(group);
 }
 
-void Judge::erased(const std::string& keyspace, NodeId member) {
-  Known& known = keyspaces_[keyspace];
-  known.erased.insert(member);
-  check_members(keyspace, known);
+void Judge::erased(Group& group, NodeId member) {
+  group.erased.insert(member);
+  group.checks.lost(member);
+  check_members(group);
 }
 
-void Judge::check_members(const std::string& keyspace, const Known& known) {
-  for (const NodeId member : known.erased) {
-    if (!known.doomed && known.members.find(member) != nullptr)
+void Judge::check_members(const Group& group) {
+  for (const NodeId member : group.erased) {
+    if (!is_doomed(group.name) && group.members.find(member) != nullptr)
       verdict_->fail("no member is erased",
-                     fmt::format("{} counts on {:x}, which is erased", keyspace, member.value));
+                     fmt::format("{} counts on {:x}, which is erased", group.name, member.value));
   }
+}
+
+std::size_t Judge::voters_of(const std::string& keyspace) const {
+  const auto found = groups_.find(keyspace);
+  return found == groups_.end() ? 0 : found->second.members.voters().size();
 }
 
 void Judge::copy_at(NodeId node, const cluster::Atlas& atlas, bool compare) {
@@ -53,8 +68,8 @@ void Judge::copy_at(NodeId node, const cluster::Atlas& atlas, bool compare) {
     verdict_->fail("one atlas", fmt::format("node {} has another version {}", node.value, atlas.version()));
 }
 
-void Judge::elected(const std::string& keyspace) {
-  if (calm_) verdict_->fail("sleep", keyspace + " elects a leader, and nothing has failed");
+void Judge::elected(const Group& group) {
+  if (calm_) verdict_->fail("sleep", group.name + " elects a leader, and its last one has not failed");
 }
 
 }  // namespace quorate::sim::pool

@@ -82,6 +82,9 @@ void Operators::create(std::function<void(bool)> then) {
   ask("create " + name, cluster::Create{spec},
       [this, name, then = std::move(then)](const Outcome& outcome, Resident& at) {
         if (outcome) ++scene_->result.keyspaces;
+        if (!outcome && outcome.error().words.contains("already"))
+          scene_->kernel.verdict.fail("at most once",
+                                      name + " was asked for once, and " + outcome.error().words);
         const bool dropped = scene_->judge.is_doomed(name);
         if (!dropped && (outcome || outcome.error().final))
           keyspaces_[name] = outcome ? Fate::there : Fate::absent;

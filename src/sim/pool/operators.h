@@ -18,7 +18,8 @@ class Operators {
   [[nodiscard]] bool has_set_up() const { return to_join_ == 0 && to_create_ == 0; }
   void stop() { stopped_ = true; }
   [[nodiscard]] bool idle() const { return open_ == 0; }
-  void remove_the_dead();  // and those that never came up
+  void join(Resident& newcomer, std::function<void()> then);  // asks until it is done
+  void remove_the_dead();                                     // and those that never came up
   // Whether one more node may go, so that enough stay.
   [[nodiscard]] bool may_spare_one() const;
   void spared(NodeId node) { spared_.insert(node); }
@@ -33,7 +34,6 @@ class Operators {
   void act();
   void ask(const std::string& what, cluster::Change change,
            std::function<void(const Outcome&, Resident&)> then);
-  void join(Resident& newcomer, std::function<void()> then);
   void create(std::function<void(bool)> then);
   void drop(const cluster::KeyspaceRow& row);
   void amend(const cluster::KeyspaceRow& row);

@@ -7,6 +7,9 @@
 #include "core/codec.h"
 #include "registry/pool.h"
 #include "registry/registry.h"
+#include "sim/faults/damaged_frame.h"
+#include "sim/faults/frame_kind.h"
+#include "sim/faults/newer_version.h"
 #include "sim/kernel/draw.h"
 #include "sim/pool/scene.h"
 #include "sim/workloads/register_model.h"
@@ -14,30 +17,29 @@
 namespace quorate::sim::pool {
 namespace {
 
-// Registers that show the judge each state that they pass through.
-class Watched final : public models::Model {
- public:
-  Watched(Judge& judge, std::string name) : judge_(&judge), name_(std::move(name)) {}
+// How a cluster::Envelope begins. Most bodies are of no concern here, and some are large.
+struct Cover {
+  std::uint64_t pool = 0;
+  cluster::Version version = 0;
+  std::uint64_t alternative = 0;
 
-  void open(storage::Engine& state) override { inner_->open(state); }
-  Bytes apply(const Bytes& command, storage::Transaction& txn) override {
-    return inner_->apply(command, txn);
+  template <class Body>
+  [[nodiscard]] bool holds() const {
+    return alternative == boost::mp11::mp_find<cluster::Body, Body>::value;
   }
-  void committed(Index index) override { judge_->applied(name_, index, inner_->digest()); }
-  std::optional<Bytes> periodic(const models::ClockReading& /*now*/) override { return std::nullopt; }
-  Bytes query(const Bytes& request) override { return inner_->query(request); }
-  [[nodiscard]] Bytes digest() const override { return inner_->digest(); }
-
- private:
-  Judge* judge_;
-  std::string name_;
-  std::unique_ptr<models::Model> inner_ = make_register_model();
 };
+BOOST_DESCRIBE_STRUCT(Cover, (), (pool, version, alternative))
+
+cluster::Carried carried_in(const Bytes& frame) {
+  return std::get<cluster::Carried>(codec::decode<cluster::Envelope>(frame).value().body);
+}
 
 }  // namespace
 
 Resident::Resident(Scene& scene, Machine& machine) : scene_(&scene), machine_(&machine) {
   machine.host_all(*this);
+  machine.set_ready(is_founder());
+  for (const Descriptor& each : registry::all()) protocols_.push_back(watched(each));
 }
 
 bool Resident::is_founder() const { return id().value <= scene_->plot.founders; }
@@ -50,30 +52,56 @@ cluster::Machine Resident::description() const {
           .key = "key " + to_string(id())};
 }
 
-node::KeyspaceConfig Resident::keyspace_config(const std::string& name, const std::string& protocol) const {
+// Its processes.
+
+void Resident::admit(cluster::Delta seed) {
+  seed_ = std::move(seed);
+  machine_->set_ready(true);
+}
+
+void Resident::start() { scene_->supervisor->start(*machine_); }
+
+void Resident::stop(const char* reason) {
+  using enum Drive::Survival;
+  machine_->stop(scene_->one_of<Drive::Survival>({any, all, none, torn}), reason);
+}
+
+Descriptor Resident::watched(const Descriptor& protocol) const {
+  return WatchedReplica::watched(protocol,
+                                 [this](NodeId member) -> WatchedReplica& { return replica(member); });
+}
+
+node::KeyspaceConfig Resident::keyspace_config(const std::string& name, const std::string& protocol) {
   node::KeyspaceConfig config;
   config.name = name;
-  config.runs = **registry::find(protocol);
-  config.may_run = registry::all();
+  config.runs = *std::ranges::find(protocols_, protocol, &Descriptor::name);
+  config.may_run = protocols_;
   config.at_first = config.sleeps = true;
-  config.model = [judge = &scene_->judge, name] { return std::make_unique<Watched>(*judge, name); };
+  config.model = [] { return make_register_model(); };
   config.settings.keep_entries = 8;
   config.settings.election_timeout = 180ms;
   config.replica.flush_after_entries = scene_->plot.flush_after_entries;
+  scene_->judge.group(name, **registry::find(protocol));
   return config;
 }
 
 void Resident::configure(node::Config& config) {
+  scene_->say(fmt::format("n{} starts", id().value));
+  starting_ = true;
+  has_stopped_replica = false;
+  runs_newer_ = newer_;
   const Plot& plot = scene_->plot;
+  const auto of_row = [this](const cluster::KeyspaceRow& row) {
+    auto made = keyspace_config(row.spec.name, row.spec.protocol);
+    for (const cluster::Seat& seat : row.seats) seats_[seat.id] = &scene_->judge.group(row.spec.name);
+    return made;
+  };
   cluster::Config of_pool{.self = id(),
                           .machine = description(),
-                          .configure =
-                              [this](const cluster::KeyspaceRow& row) {
-                                return keyspace_config(row.spec.name, row.spec.protocol);
-                              },
+                          .configure = of_row,
                           .files = {},
                           .seed = seed_,
-                          .directory = registry::for_directory(),
+                          .directory = watched(registry::for_directory()),
                           .storage = {},
                           .pulse = registry::for_pulse(),
                           .rebuild_after = plot.rebuild_after};
@@ -95,72 +123,32 @@ void Resident::configure(node::Config& config) {
        }});
 }
 
-void Resident::start() {
-  if (machine_->up() || machine_->gone() || !admitted()) return;
-  scene_->say(fmt::format("n{} starts", id().value));
-  unsettled_.clear();
-  has_stopped_replica = false;
-  starting_ = true;
-  const auto started = machine_->start();
-  starting_ = false;
-  if (started) return scene_->judge.copy_at(id(), pool_->atlas(), false);
-  scene_->say(fmt::format("n{} refuses: {}", id().value, started.error()));
-  if (!may_refuse)
-    scene_->kernel.verdict.fail("restart",
-                                fmt::format("node {} does not start: {}", id().value, started.error()));
-  stop("refused");
-  write_off();
-}
-
-void Resident::stop(const char* reason) {
-  scene_->say(fmt::format("n{} goes down: {}", id().value, reason));
-  using Survival = Drive::Survival;
-  machine_->stop(scene_->one_of<Survival>({Survival::any, Survival::all, Survival::none, Survival::torn}),
-                 reason);
-}
-
-void Resident::sends_on(KeyspaceId channel, NodeId to, Bytes frame) {
-  Kernel& kernel = scene_->kernel;
-  if (to.none() || to.value > kernel.machines.size())
-    return kernel.verdict.fail("addresses",
-                               fmt::format("node {} sends to {:x}, which is no node", id().value, to.value));
-  kernel.deliver(kernel.network.send(kernel.now, machine_->slot(), slot_of(to)),
-                 {EventKind::deliver, slot_of(to), 0, id().value, std::move(frame), channel});
+// The first that is told of a replica: from now on it has a tenant of its own. The pool configures the
+// directory's seats itself.
+void Resident::recovered(KeyspaceId keyspace, const Recovered& log, Index applied) {
+  Judge& judge = scene_->judge;
+  const bool of_file = keyspace == node::keyspace_id(file_keyspace);
+  const NodeId member = of_file ? id() : NodeId(keyspace.value);
+  Judge::Group& group = of_file                   ? judge.group(file_keyspace)
+                        : seats_.contains(member) ? *seats_.at(member)
+                                                  : judge.group(directory_name, registry::for_directory());
+  replicas_[member] = std::make_unique<Replica>(*scene_, *this, keyspace, member, group);
+  replica(member).recovered(keyspace, log, applied);
 }
 
 void Resident::turned() {
-  std::erase_if(unsettled_, [this](KeyspaceId group) {
-    const node::Keyspace* keyspace = machine_->node().find(group);
-    if (keyspace == nullptr) return true;
-    const auto status = keyspace->status();
-    if (status.membership_index > status.applied || status.rejoining) return false;
-    scene_->judge.members(keyspace->name(), {status.generation.number, status.membership_index},
-                          status.membership);
-    return true;
-  });
+  if (std::exchange(starting_, false)) scene_->judge.copy_at(id(), pool_->atlas(), false);
 }
 
+// The supervisor judges why a process stops. Where a machine may lose its data, no keyspace can spare a
+// second replica: there an operator restarts a node whose replica has stopped.
 void Resident::say(Level level, const std::string& words) {
   scene_->say(fmt::format("n{}: {}", id().value, words));
-  if (level == Level::critical && !words.ends_with(told_to_stop) && !machine_->node().removed())
-    scene_->kernel.verdict.fail("no halt", fmt::format("node {}: {}", id().value, words));
-}
-
-void Resident::opened(node::Keyspace& keyspace) {
-  replicas_[keyspace.id()] = {keyspace.name(), keyspace.self()};
-  scene_->judge.opened(keyspace.name(), keyspace.self(), !starting_);
-}
-
-void Resident::erased(KeyspaceId keyspace) {
-  const auto replica = replicas_.find(keyspace);
-  if (replica == replicas_.end()) return;
-  const auto& [name, member] = replica->second;
-  ++scene_->result.erased;
-  scene_->judge.erased(name, member);
-}
-
-void Resident::leader_changed(KeyspaceId keyspace, NodeId leader, Epoch /*epoch*/) {
-  if (leader == replicas_.at(keyspace).second) scene_->judge.elected(replicas_.at(keyspace).first);
+  if (level != Level::critical || !words.starts_with("a replica stops")) return;
+  has_stopped_replica = true;
+  if (words.ends_with(told_to_stop)) return;
+  const bool struck = drive().faults().struck() || drive().faults().lies().state_lost();
+  if (!struck || scene_->victim != nullptr) machine_->halt(words);
 }
 
 void Resident::changed() { scene_->judge.copy_at(id(), pool_->atlas(), !scene_->plot.large); }
@@ -171,6 +159,51 @@ void Resident::closing(node::Keyspace& /*keyspace*/, std::function<void()> done)
              [this, process = machine_->process(), done = std::move(done)] {
                if (machine_->process() == process) done();
              });
+}
+
+// Frames.
+
+std::optional<ReadJudge::Stamp> Resident::let_pass(Replica& from, NodeId to, const Bytes& frame) {
+  const auto stamp = from.tells(to, frame);
+  scene_->reveals(
+      frame_is<replica::SnapshotChunk>(frame) ? FaultKind::snapshot_cut : FaultKind::crash_after_send,
+      *machine_);
+  if (scene_->kernel.losing_answers != 0 && frame_is<replica::ForwardAnswer>(frame)) return std::nullopt;
+  return stamp;
+}
+
+// Of the pool itself.
+void Resident::sends_on(KeyspaceId channel, NodeId to, Bytes frame) {
+  const Cover cover = codec::decode<Cover>(frame).value();
+  std::optional<ReadJudge::Stamp> stamp = 0;
+  if (cover.holds<cluster::Carried>()) {
+    const cluster::Carried carried = carried_in(frame);
+    stamp = let_pass(replica(carried.from), carried.to, carried.frame);
+  }
+  if (!stamp || (cover.holds<cluster::Called>() && scene_->loses_answer())) return;
+  transmit(channel, to, runs_newer_ ? newer::extend_struct(frame) : std::move(frame), *stamp);
+}
+
+void Resident::transmit(KeyspaceId channel, NodeId to, Bytes frame, ReadJudge::Stamp stamp) {
+  Kernel& kernel = scene_->kernel;
+  if (to.none() || to.value > kernel.machines.size())
+    return kernel.verdict.fail("addresses",
+                               fmt::format("node {} sends to {:x}, which is no node", id().value, to.value));
+  const auto fate = kernel.network.send(kernel.now, machine_->slot(), slot_of(to));
+  if (fate.corrupt) {
+    auto arrived = damaged_on_the_wire(frame, kernel.network.rng());
+    if (!arrived) return;
+    frame = *std::move(arrived);
+  }
+  kernel.deliver(fate, {EventKind::deliver, slot_of(to), stamp, id().value, std::move(frame), channel});
+}
+
+// Only what the pool carries has a stamp.
+void Resident::arrives(const Event& frame) {
+  if (frame.stamp == 0 || frame.group != node::keyspace_id(cluster::Pool::group)) return;
+  const cluster::Carried carried = carried_in(frame.frame);
+  if (const auto found = replicas_.find(carried.to); found != replicas_.end())
+    found->second->hears(carried.from, frame.stamp);
 }
 
 }  // namespace quorate::sim::pool

@@ -15,7 +15,6 @@ using cluster::Atlas;
 using cluster::Duty;
 using cluster::KeyspaceRow;
 using cluster::Stage;
-using Flaw = std::optional<std::string>;
 
 Resident& resident_of(Scene& scene, NodeId node) { return *scene.residents.at(slot_of(node)); }
 
@@ -125,6 +124,18 @@ Flaw unrest(Scene& scene) {
     if (const Flaw flaw = flaw_of_replicas(scene, *atlas, row)) return row.spec.name + " " + *flaw;
   }
   return flaw_of_balance(*atlas);
+}
+
+void judge_final_states(Scene& scene) {
+  const Atlas& atlas = *scene.newest_atlas();
+  for (const auto& [serial, row] : atlas.keyspaces()) {
+    for (const cluster::Seat& seat : row.seats) {
+      if (serial != cluster::directory_serial && seat.stage == Stage::voting)
+        resident_of(scene, atlas.node_of(seat.id))
+            .replica(seat.id)
+            .judge_final_state(scene.judge.registers());
+    }
+  }
 }
 
 Flaw awake(Scene& scene) {

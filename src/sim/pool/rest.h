@@ -2,15 +2,15 @@
 // not ask placement for its opinion.
 #pragma once
 
-#include <optional>
-#include <string>
-
 #include "sim/pool/scene.h"
 
 namespace quorate::sim::pool {
 
 // Each gives the first thing that is not so yet.
-[[nodiscard]] std::optional<std::string> unrest(Scene& scene);
-[[nodiscard]] std::optional<std::string> awake(Scene& scene);  // of the keyspaces that have only seats
+[[nodiscard]] Flaw unrest(Scene& scene);
+[[nodiscard]] Flaw awake(Scene& scene);  // of the keyspaces that have only seats
+
+// At rest each replica has all that was acknowledged, and knows who was removed.
+void judge_final_states(Scene& scene);
 
 }  // namespace quorate::sim::pool

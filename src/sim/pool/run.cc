@@ -1,6 +1,6 @@
 #include "sim/pool/run.h"
 
-#include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -9,15 +9,12 @@
 #include "sim/pool/harm.h"
 #include "sim/pool/operators.h"
 #include "sim/pool/rest.h"
-#include "sim/pool/scene.h"
+#include "sim/pool/trials.h"
 
 namespace quorate::sim::pool {
 namespace {
 
-constexpr Duration stormy = 25s;
 constexpr Duration to_rest = 120s;
-constexpr Duration to_sleep = 10s;
-constexpr Duration to_replace_leaders = 3s;
 
 class Run {
  public:
@@ -27,14 +24,18 @@ class Run {
   ~Run() { scene_.kernel.end_processes(); }  // what waits for a node tells clients and operators
 
   Result play() {
-    for (const auto act : {&Run::storm, &Run::come_to_rest, &Run::sleep_and_wake, &Run::lose_the_links_of_one,
-                           &Run::kill_a_leader}) {
-      if (!scene_.failed()) (this->*act)();
-    }
+    storm();
+    if (!scene_.failed()) come_to_rest();
+    if (!scene_.failed()) Trials(scene_, clients_, operators_).run();
     if (!scene_.failed()) clients_.judge();
     Result result = scene_.result;
     result.hash = scene_.kernel.hash;
     result.simulated = scene_.kernel.now;
+    result.struck = scene_.plan.coverage().overlaps().struck;
+    for (const auto& [name, group] : scene_.judge.groups()) {
+      result.epochs += group.checks.epochs();
+      result.committed += group.checks.last_committed().value;
+    }
     if (const auto& failure = scene_.kernel.verdict.failure()) {
       result.property = failure->property;
       result.failure = failure->what;
@@ -44,13 +45,6 @@ class Run {
   }
 
  private:
-  void expect(const char* property, const std::function<std::optional<std::string>()>& flaw,
-              Duration within) {
-    if (!scene_.run_until([&] { return !flaw(); }, within) && !scene_.failed())
-      scene_.kernel.verdict.fail(property,
-                                 fmt::format("after {} s: {}", within / 1s, flaw().value_or("too late")));
-  }
-
   // As a service manager does with the exit status of a node that was removed.
   void supervise() {
     for (const auto& each : scene_.residents) {
@@ -59,7 +53,7 @@ class Run {
       if (row != nullptr && row->duty == cluster::Duty::active && !operators_.is_spared(each->id()))
         scene_.kernel.verdict.fail("removal", fmt::format("n{} takes itself for removed", each->id().value));
       each->stop("removed");
-      each->write_off();
+      each->machine().write_off();
     }
     scene_.in(100ms, [this] { supervise(); });
   }
@@ -70,8 +64,9 @@ class Run {
     supervise();
     operators_.start();
     clients_.start();
-    if (scene_.options.faults) scene_.in(scene_.rng.between(0s, 6s), [this] { harm_.start(); });
-    scene_.run_for(stormy);
+    const Duration lasts = scene_.options.storm;
+    harm_.plan(scene_.rng.between(Duration(0), lasts / 4), lasts);
+    scene_.run_for(lasts);
     if (scene_.failed()) return;
     operators_.stop();
     harm_.heal();
@@ -80,7 +75,7 @@ class Run {
   void come_to_rest() {
     scene_.run_for(3s);
     clients_.stop();
-    expect(
+    scene_.expect(
         "rest",
         [this]() -> std::optional<std::string> {
           operators_.remove_the_dead();
@@ -101,70 +96,7 @@ class Run {
     }
     if (const auto flaw = operators_.flaw_in(*scene_.newest_atlas()))
       scene_.kernel.verdict.fail("operators", *flaw);
-  }
-
-  // Nothing acknowledged is lost, and no client notices that a keyspace slept.
-  void sleep_and_wake() {
-    expect("sleep", [this] { return awake(scene_); }, to_sleep);
-    scene_.judge.forbid_elections(true);
-    scene_.run_for(scene_.rng.between(0s, 20s));
-    const std::uint64_t unanswered = clients_.unanswered();
-    if (!scene_.failed()) clients_.read_everything();
-    scene_.run_for(100ms);
-    if (!clients_.all_answered() || clients_.unanswered() != unanswered)
-      scene_.kernel.verdict.fail("sleep", "a read of a sleeping keyspace has no answer within 100 ms");
-    scene_.run_for(1s);
-    expect("sleep", [this] { return awake(scene_); }, to_sleep);
-    scene_.judge.forbid_elections(false);
-  }
-
-  // Too briefly for the pulse. The followers wake, and their word of that to the leader is lost.
-  void lose_the_links_of_one() {
-    Resident& victim = *scene_.any_that_runs();
-    const std::uint32_t slot = victim.machine().slot();
-    constexpr std::uint64_t wall = UINT64_MAX;
-    scene_.kernel.network.build(wall,
-                                [slot](std::uint32_t from, std::uint32_t /*to*/) { return from == slot; });
-    for (const auto& other : scene_.residents) {
-      if (other->runs() && other.get() != &victim) victim.machine().node().disconnected(other->id());
-    }
-    victim.machine().settle();
-    scene_.run_for(20ms);
-    scene_.kernel.network.pull_down(wall);
-    scene_.run_for(3s);
-    expect("sleep", [this] { return awake(scene_); }, to_sleep);
-  }
-
-  // No client asks, so only the loss of the link can wake them.
-  void kill_a_leader() {
-    Resident& victim = *scene_.any_that_runs();
-    const cluster::Atlas atlas = victim.pool().atlas();
-    std::vector<const cluster::KeyspaceRow*> orphans;
-    for (const auto& [serial, row] : atlas.keyspaces()) {
-      const node::Keyspace* replica = victim.pool().replica(serial);
-      if (replica != nullptr && replica->leader() == replica->self() &&
-          row.count(cluster::Stage::voting) >= 3)
-        orphans.push_back(&row);
-    }
-    scene_.result.orphans = orphans.size();
-    const Moment killed = scene_.kernel.now;
-    victim.stop("killed");
-    const auto is_led = [&](const cluster::KeyspaceRow* row) {
-      return std::ranges::any_of(row->seats, [&](const cluster::Seat& seat) {
-        const Resident& at = *scene_.residents.at(slot_of(atlas.node_of(seat.id)));
-        const node::Keyspace* replica = at.runs() ? at.pool().replica(row->serial) : nullptr;
-        return replica != nullptr && replica->leader() == replica->self();
-      });
-    };
-    expect(
-        "new leaders",
-        [&]() -> std::optional<std::string> {
-          std::erase_if(orphans, is_led);
-          return orphans.empty() ? std::nullopt
-                                 : std::optional(orphans.front()->spec.name + " has no leader");
-        },
-        to_replace_leaders);
-    scene_.result.orphaned_for = scene_.kernel.now - killed;
+    judge_final_states(scene_);
   }
 
   Scene scene_;

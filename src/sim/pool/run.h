@@ -8,14 +8,18 @@
 #include <string>
 
 #include "core/time.h"
+#include "sim/faults/faults.h"
 
 namespace quorate::sim::pool {
+
+[[nodiscard]] FaultSet known_faults();
 
 struct Options {
   std::uint32_t nodes = 0;      // that join at the start; 0: a few, by the seed
   std::uint32_t keyspaces = 0;  // that are created at the start; likewise
   std::string protocol;         // of those; empty: by the seed, and some change it
-  bool faults = true;
+  FaultSet faults = known_faults();
+  Duration storm = 25s;                         // for so long operators and faults are at work
   std::function<void(const std::string&)> say;  // hears what nodes and operators do
 };
 
@@ -31,6 +35,9 @@ struct Result {
   std::uint64_t erased = 0;        // replicas
   std::uint64_t orphans = 0;       // keyspaces whose leader was killed at rest
   Duration orphaned_for{};         // until the last of them had another
+  std::uint64_t epochs = 0;        // whose leaders were judged
+  std::uint64_t committed = 0;     // entries that were
+  FaultSet struck;
 
   [[nodiscard]] bool ok() const { return property.empty(); }
 };

@@ -38,6 +38,7 @@ Plot Plot::draw(const Options& options, Rng& rng) {
 Scene::Scene(const Options& its_options, std::uint64_t seed)
     : options(its_options), rng(seed), plot(Plot::draw(options, rng)), kernel(rng.fork(), {}, nullptr) {
   kernel.handshakes = true;
+  if (options.say) kernel.narrator = [this](const std::string& words) { say(words); };
 }
 
 void Scene::in(Duration wait, std::function<void()> act) {
@@ -49,12 +50,9 @@ void Scene::step() {
   kernel.advance();
   Event event = kernel.take();
   ++result.events;
-  event.kind == EventKind::phase ? acts_.extract(event.number).mapped()() : kernel.dispatch(std::move(event));
-  if (!std::exchange(kernel.halts, false)) return;
-  for (const auto& machine : kernel.machines) {
-    if (const auto& why = machine->halted())
-      kernel.verdict.fail("no halt", fmt::format("node {} stops: {}", machine->id().value, *why));
-  }
+  event.kind == EventKind::phase ? acts_.extract(event.number).mapped()()
+                                 : injector->dispatch(std::move(event));
+  supervisor->look();
 }
 
 void Scene::run_for(Duration time) {
@@ -63,22 +61,27 @@ void Scene::run_for(Duration time) {
   if (!failed()) kernel.now = std::max(kernel.now, end);
 }
 
-bool Scene::run_until(const std::function<bool()>& reached, Duration at_most) {
-  for (const Moment end = kernel.now + at_most; !failed() && kernel.now < end;) {
-    if (reached()) return true;
-    run_for(std::min<Duration>(at_most / 100, 200ms));
+void Scene::expect(const char* property, const std::function<Flaw()>& flaw, Duration within) {
+  for (const Moment end = kernel.now + within; !failed(); run_for(std::min<Duration>(within / 100, 200ms))) {
+    const Flaw found = flaw();
+    if (!found) return;
+    if (kernel.now >= end)
+      kernel.verdict.fail(property, fmt::format("after {} ms: {}", within / 1ms, *found));
   }
-  return false;
 }
+
+bool Scene::loses_answer() { return kernel.losing_answers != 0 || (forgetful && rng.chance(0.3)); }
 
 void Scene::say(const std::string& words) const {
   if (options.say) options.say(fmt::format("{:9.3f} {}", static_cast<double>(kernel.now / 1ms) / 1e3, words));
 }
 
-// Clocks differ in speed by less than leases allow.
+// The atlas is in each segment of a log, so segments follow each other fast.
 Resident& Scene::add_machine() {
-  const Clock clock(Instant(rng.between(1h, 100h)), static_cast<std::int64_t>(rng.below(4001)) - 2000);
-  const FaultyDrive::Settings drive{.segment_bytes = plot.large ? 256U << 10U : 16U << 10U};
+  const Instant shown(rng.between(1s, 1h));
+  const Clock clock(shown, static_cast<std::int64_t>(rng.below(2 * most_drift_ppm + 1)) - most_drift_ppm);
+  const FaultyDrive::Settings drive{.segment_bytes = plot.large ? 256U << 10U : 16U << 10U,
+                                    .reread_every = 32};
   Machine& machine = kernel.add(rng.fork(), clock, std::make_unique<FaultyDrive>(drive));
   ++result.nodes;
   return *residents.emplace_back(std::make_unique<Resident>(*this, machine));

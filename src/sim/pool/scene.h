@@ -4,8 +4,10 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
+#include "sim/faults/injector.h"
 #include "sim/kernel/kernel.h"
 #include "sim/pool/judge.h"
 #include "sim/pool/resident.h"
@@ -14,6 +16,10 @@
 namespace quorate::sim::pool {
 
 inline constexpr const char* file_keyspace = "default";
+// Clocks run at most so much fast or slow: any two differ by less than leases allow.
+inline constexpr std::int64_t most_drift_ppm = 4900;
+
+using Flaw = std::optional<std::string>;
 
 // What the seed decides before anything happens.
 struct Plot {
@@ -40,8 +46,8 @@ class Scene {
   ~Scene() { kernel.end_processes(); }
 
   void in(Duration wait, std::function<void()> act);
-  // False if the run has failed, or the time is over first.
-  bool run_until(const std::function<bool()>& reached, Duration at_most);
+  // Runs until there is no flaw. If the time is over first, the run fails.
+  void expect(const char* property, const std::function<Flaw()>& flaw, Duration within);
   void run_for(Duration time);
   [[nodiscard]] bool failed() const { return kernel.verdict.failure().has_value(); }
   void say(const std::string& words) const;
@@ -49,6 +55,7 @@ class Scene {
   Resident& add_machine();                                   // which is down
   [[nodiscard]] Resident* any_that_runs();                   // up, and not paused; null if none is
   [[nodiscard]] const cluster::Atlas* newest_atlas() const;  // at a machine that is up
+  [[nodiscard]] bool loses_answer();                         // of the directory, to a call
   template <class T>
   const T& one_of(const std::vector<T>& all) {
     return all[rng.below(all.size())];
@@ -61,6 +68,15 @@ class Scene {
   Judge judge{kernel.verdict};
   std::vector<std::unique_ptr<Resident>> residents;
   Result result;
+
+  // Of faults: harm.h sets these.
+  Plan plan{kernel, true};
+  Supervisor* supervisor = nullptr;
+  Injector* injector = nullptr;
+  std::function<void(FaultKind, const Machine&)> reveals;  // the moment has come for which this kind waits
+  Resident* victim = nullptr;                              // the one that may lose data
+  bool leases = true;                                      // clients may read by them
+  bool forgetful = false;                                  // some answers are lost all the time
 
  private:
   void step();

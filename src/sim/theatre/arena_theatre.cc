@@ -122,7 +122,7 @@ std::unique_ptr<Theatre> make_arena_theatre(const Words& words) {
     } else if (name == "traitors") {
       setup.traitors = static_cast<std::uint32_t>(number(value));
     } else if (name == "faults") {
-      const auto harms = arena::HarmSet::parse(value, arena::borne_by(protocol));
+      const auto harms = arena::parse_harms(value, arena::borne_by(protocol));
       if (!harms) throw Usage{harms.error()};
       setup.harms = *harms;
     } else {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "registry/standalone.h"
+#include "sim/arena/options.h"
 
 namespace quorate::sim {
 
@@ -15,11 +16,7 @@ const Standalone& standalone_called(const std::string& name) {
 std::map<std::string, std::string> options_for(const Standalone& protocol, const Words& words) {
   std::map<std::string, std::string> options;
   for (std::size_t i = 2; i < words.size(); ++i) {
-    const std::string name = words[i].substr(0, words[i].find('='));
-    if (name == words[i] ||
-        std::ranges::find(protocol.options, name, &Standalone::Option::name) == protocol.options.end())
-      throw Usage{words[i] + " is no option of " + words[1] + ", as in back_off=none"};
-    options[name] = words[i].substr(name.size() + 1);
+    if (const auto added = arena::add_option(protocol, words[i], options); !added) throw Usage{added.error()};
   }
   return options;
 }

@@ -8,6 +8,7 @@
 #include "check/session.h"
 #include "core/codec.h"
 #include "sim/kernel/draw.h"
+#include "sim/workloads/etcd_administration.h"
 #include "sim/workloads/parse.h"
 
 namespace quorate::sim {
@@ -197,7 +198,11 @@ void EtcdSessions::draw_compare(Rng& rng, std::int64_t revision, pb::Compare& co
                                                              pb::Compare::LESS, pb::Compare::NOT_EQUAL};
   compare.set_key(fmt::format("w{}", rng.below(own_keys)));
   compare.set_result(relations[rng.below(std::size(relations))]);
-  switch (rng.below(4)) {
+  switch (rng.below(stage_->options.edition >= 3 ? 5 : 4)) {
+    case 4:
+      compare.set_target(pb::Compare::CREATE);
+      compare.set_create_revision(rng.chance(0.3) ? 0 : revision - static_cast<std::int64_t>(rng.below(12)));
+      break;
     case 0:
       compare.set_target(pb::Compare::VERSION);
       compare.set_version(static_cast<std::int64_t>(rng.below(4)));
@@ -250,6 +255,7 @@ void EtcdSessions::draw_transaction(Rng& rng, std::int64_t revision, unsigned de
 Bytes EtcdSessions::draw(Session& session) {
   Rng& rng = session.rng;
   const auto lease = [&] { return draw_lease(rng); };
+  if (stage_->options.edition >= 3 && rng.chance(0.15)) return draw_etcd_administration(rng);
   if (stage_->tuning.transactions && rng.chance(0.4)) {
     pb::TxnRequest txn;
     std::vector<std::string> keys;

@@ -1,5 +1,6 @@
 // Transactions of the etcd store, executed once more on the chronicle's maps.
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include <fmt/format.h>
@@ -46,6 +47,9 @@ bool EtcdChronicle::holds(const pb::Compare& compare) const {
       return related(key == nullptr ? 0 : key->version(), compare.result(), compare.version());
     case pb::Compare::MOD:
       return related(key == nullptr ? 0 : key->values.back().first, compare.result(), compare.mod_revision());
+    case pb::Compare::CREATE:
+      return related(key == nullptr ? 0 : std::prev(key->values.end(), key->version())->first,
+                     compare.result(), compare.create_revision());
     case pb::Compare::LEASE:
       return related(key == nullptr ? 0 : key->lease, compare.result(), compare.lease());
     default: return false;

@@ -31,16 +31,35 @@ std::string record_of(const ZnodeRead& read, const ZnodeChronicle::Node& node,
   }
 }
 
+constexpr std::array parts_of_many{OpCode::get_data, OpCode::get_children};
+
+std::string end_of_many() { return znode::jute::encode(znode::MultiHeader{OpCode::error, true, -1}); }
+
+std::string records_of_many(const std::string& path, const std::optional<ZnodeChronicle::Node>& node) {
+  constexpr auto absent = znode::Error::no_node;
+  std::string records;
+  for (const OpCode part : parts_of_many) {
+    records +=
+        node ? znode::jute::encode(znode::MultiHeader{part, false, 0}) + record_of({part, path}, *node, {})
+             : znode::jute::encode(
+                   znode::MultiHeader{OpCode::error, false, static_cast<std::int32_t>(absent)}) +
+                   znode::jute::encode(znode::ErrorResponse{absent});
+  }
+  return records + end_of_many();
+}
+
 }  // namespace
 
-ZnodeRead ZnodeRead::draw(Rng& rng, bool any_kind) {
+ZnodeRead ZnodeRead::draw(Rng& rng, std::uint32_t edition) {
   static constexpr std::array watching{OpCode::exists, OpCode::get_data, OpCode::get_children,
                                        OpCode::get_children2};
   static constexpr std::array others{OpCode::get_acl, OpCode::get_all_children_number,
                                      OpCode::get_ephemerals};
   ZnodeRead read{OpCode::exists, znode::reference::draw_path(rng)};
   read.watch = rng.chance(0.5);
-  if (!any_kind) return read;
+  if (edition < 2) return read;
+  if (edition >= 3 && rng.chance(0.1))
+    return {rng.chance(0.7) ? OpCode::multi_read : OpCode::sync, read.path};
   if (rng.chance(0.75)) {
     read.type = watching.at(rng.below(watching.size()));
   } else {
@@ -53,6 +72,12 @@ ZnodeRead ZnodeRead::draw(Rng& rng, bool any_kind) {
 bool ZnodeRead::of_children() const { return type == OpCode::get_children || type == OpCode::get_children2; }
 
 std::string ZnodeRead::request() const {
+  if (type == OpCode::multi_read) {
+    std::string all;
+    for (const OpCode part : parts_of_many)
+      all += znode::jute::encode(znode::MultiHeader{part, false, -1}) + ZnodeRead{part, path}.request();
+    return all + end_of_many();
+  }
   if (type == OpCode::exists || type == OpCode::get_data || of_children())
     return znode::jute::encode(znode::PathAndWatchRequest{path, watch});
   return znode::jute::encode(znode::PathRequest{path});
@@ -72,6 +97,8 @@ bool ZnodeRead::answered_by(const znode::Answer& answer, const ZnodeChronicle& c
                                                std::vector<std::string_view>(paths.begin(), paths.end()));
   }
   const auto node = chronicle.node_at(path, answer.zxid);
+  if (type == OpCode::sync) return answer.body.view() == request();
+  if (type == OpCode::multi_read) return answer.body.view() == records_of_many(path, node);
   if (!node) return answer.error == znode::Error::no_node;
   return answer.error == znode::Error::ok && answer.body.view() == record_of(*this, *node, paths);
 }

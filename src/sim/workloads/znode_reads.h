@@ -14,7 +14,7 @@ struct ZnodeRead {
   std::string path;
   bool watch = false;  // only where the read can leave one
 
-  [[nodiscard]] static ZnodeRead draw(Rng& rng, bool any_kind);
+  [[nodiscard]] static ZnodeRead draw(Rng& rng, std::uint32_t edition);
   [[nodiscard]] bool of_children() const;
   [[nodiscard]] std::string request() const;
   [[nodiscard]] bool answered_by(const models::znode::Answer& answer, const ZnodeChronicle& chronicle,

@@ -170,7 +170,13 @@ void ZnodeSessions::connected(Session& session) {
   for (const auto& [path, mzxid] : session.watched)
     (mzxid == 0 ? again.exist_watches : again.data_watches).push_back(path);
   for (const auto& [path, pzxid] : session.children) again.child_watches.push_back(path);
-  model.read(session.connection, znode::OpCode::set_watches2, znode::jute::encode(again));
+  if (stage_->options.edition >= 3 && session.rng.chance(0.5)) {
+    const znode::SetWatchesRequest old{again.relative_zxid, again.data_watches, again.exist_watches,
+                                       again.child_watches};
+    model.read(session.connection, znode::OpCode::set_watches, znode::jute::encode(old));
+  } else {
+    model.read(session.connection, znode::OpCode::set_watches2, znode::jute::encode(again));
+  }
   session.everything = session.rng.chance(0.5);
   if (!session.everything) return;
   model.read(session.connection, znode::OpCode::add_watch,
@@ -217,7 +223,7 @@ void ZnodeSessions::judge(Session& session, const Told& told) {
 
 void ZnodeSessions::read(Session& session) {
   if (varied_ && session.rng.chance(0.05)) return unwatch(session);
-  const ZnodeRead read = ZnodeRead::draw(session.rng, varied_);
+  const ZnodeRead read = ZnodeRead::draw(session.rng, stage_->options.edition);
   const znode::Answer answer =
       znode::parse_answer(model_of(session).read(session.connection, read.type, read.request()));
   const auto where = [&] {

@@ -84,11 +84,7 @@ std::string KeyspaceRun::unrest() {
 }
 
 void KeyspaceRun::final_checks(bool level) {
-  for (Node* node : level ? members() : std::vector<Node*>()) {
-    stage.checks.final_state(node->id(), node->replica().applied());
-    node->must_know_as_removed(stage.checks.former_members());
-    node->must_be_whole();
-  }
+  for (Node* node : level ? members() : std::vector<Node*>()) node->judge_final_state(stage.model);
   if (companion) companion->final_checks();
   const auto history = clients->judged();
   // More than linearizability asks, and decided at once: a read that went wrong may by chance see the right

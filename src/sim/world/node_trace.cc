@@ -18,7 +18,7 @@ void Node::trace_frame(Trace::Line& line, const Bytes& frame) {
   static_assert(std::size(names) == std::variant_size_v<replica::Frame>);
   line.field("frame", names[decoded->index()]);
   if (const auto* inner = std::get_if<replica::ProtocolFrame>(&*decoded)) {
-    line.json("message", keyspace_ != nullptr ? replica().protocol().explain(inner->message) : "null");
+    line.json("message", is_open() ? replica().protocol().explain(inner->message) : "null");
   } else {
     line.json("message", codec::to_json(*decoded));
   }
@@ -36,9 +36,9 @@ void Node::handled(const Event& event) {
   } else if (event.number != 0) {
     line.field("number", event.number);
   }
-  if (keyspace_ != nullptr)
+  if (is_open())
     line.field("state", replica().protocol().describe()).field("applied", replica().applied().value);
-  if (const auto& reason = machine_->halted()) line.field("halted", *reason);
+  if (const auto& reason = machine().halted()) line.field("halted", *reason);
 }
 
 }  // namespace quorate::sim

@@ -18,8 +18,7 @@ void Operators::replace(std::uint32_t number) {
     if (fresh == nullptr) return;
     lost = &victim->machine();
     run_->plan.took_effect(number);
-    supervisor_->stop(*lost, Drive::Survival::none, "the machine is gone", Duration(0));
-    lost->write_off();
+    supervisor_->lose(*lost);
   }
   std::vector<Member> members = membership().members;
   const auto old = std::ranges::find(members, lost->id(), &Member::id);

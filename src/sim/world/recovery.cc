@@ -1,5 +1,6 @@
 #include "sim/world/recovery.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -77,7 +78,7 @@ bool Recovery::judge_progress() {
   }
   if (served && run_->main.clients->spent()) {
     trial_.begin();
-  } else if (!served && recovered_at_ == healed_at_ && since > bound() + limits_->slack()) {
+  } else if (!served && recovered_at_ == healed_at_ && is_late(*unserved)) {
     stands_still("liveness", fmt::format("{}{} ms after healing: {}", run_->called(*unserved), since / 1ms,
                                          unserved->clients->unmet(unserved->members())));
     return false;
@@ -97,11 +98,21 @@ void Recovery::judge_leadership() {
 }
 
 // Whose log was damaged is brought all of it, an entry at a time in some runs. And where one entry travels in
-// a round trip, a model's own clients write nearly as fast as a member can catch up.
-Duration Recovery::bound() const {
+// a round trip, a model's own clients write nearly as fast as a member can catch up. That member has more
+// time for as long as it does catch up.
+bool Recovery::is_late(KeyspaceRun& unserved) {
+  constexpr Duration stuck = 500ms;
+  Index least(UINT64_MAX);
+  for (Node* node : unserved.members()) {
+    if (!unserved.clients->met(*node))
+      least = std::min(least, node->up() ? node->replica().applied() : Index());
+  }
+  if (std::exchange(caught_up_, least) != least) caught_up_at_ = stage_.now;
   const auto& settings = stage_.tuning.settings;
   const bool narrow = run_->main.companion && settings.max_inflight <= 2 && settings.max_batch_bytes <= 1024;
-  return run_->options.recovery_bound * (stage_.rejoined == 0 ? 1 : 2) * (narrow ? 3 : 1);
+  const bool catches_up = narrow && stage_.now - caught_up_at_ < stuck;
+  const Duration bound = run_->options.recovery_bound * (stage_.rejoined == 0 ? 1 : 2) * (catches_up ? 3 : 1);
+  return stage_.now - healed_at_ > bound + limits_->slack();
 }
 
 // True if the run is over, one way or the other.

@@ -25,7 +25,7 @@ class Recovery {
   void judge_calm();
   [[nodiscard]] bool judge_progress();
   void judge_leadership();
-  [[nodiscard]] Duration bound() const;
+  [[nodiscard]] bool is_late(KeyspaceRun& unserved);
   [[nodiscard]] bool comes_to_rest();
   void stands_still(const char* property, std::string what);
 
@@ -38,6 +38,8 @@ class Recovery {
   Moment committed_at_{};  // the first commit after healing
   Index committed_before_;
   Moment recovered_at_{};
+  Index caught_up_;  // by the slowest member that has not served yet
+  Moment caught_up_at_{};
 };
 
 }  // namespace quorate::sim
