@@ -309,6 +309,9 @@ check::History Clients::judged() const {
   out.reserve(history_.size());
   for (std::size_t i = 0; i < history_.size(); ++i) {
     if (void_[i]) continue;
+    if (stage_->companion != nullptr && history_[i].kind != check::OpKind::get &&
+        stage_->companion->refused(stage_->model.command(history_[i], id_of(i))))
+      continue;
     out.push_back(history_[i]);
     if (out.back().kind == check::OpKind::get) continue;
     const auto place = stage_->checks.place_of(id_of(i));

@@ -30,6 +30,8 @@ class Companion {
   // A client was told the result of its command.
   virtual void answered(const Bytes& command, const Bytes& result) = 0;
   virtual void final_checks() = 0;
+  // The command is in the log, and the model had to refuse it there: it changed nothing.
+  [[nodiscard]] virtual bool refused(const Bytes& /*command*/) const { return false; }
 };
 
 }  // namespace quorate::sim

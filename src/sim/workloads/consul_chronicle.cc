@@ -64,22 +64,123 @@ void ConsulChronicle::committed(const Bytes& command, Moment now, std::optional<
                                 std::int64_t drift_ppm) {
   now_ = now;
   drift_ppm_ = drift_ppm;
+  const auto decoded = consul::decode_command(command);
+  const auto may = decoded ? allowed(*decoded) : std::nullopt;
+  const auto condition = decoded ? holds(decoded->operation) : std::nullopt;
+  const Bytes before = model_.digest();
   storage::Transaction txn(*engine_);
   models::Pace pace;
   const Bytes result = model_.begin_at({{}, {}, {}, agreed}, command, txn, pace).value();
   model_.settle(txn);
   model_.committed({});
-  const auto decoded = consul::decode_command(command);
   if (!decoded) return;
+  const consul::Result told = consul::decode_result(result);
+  const auto wrong = [&](const char* property, const char* what) {
+    fail_(property,
+          fmt::format("operation {} {}, at index {}", decoded->operation.index(), what, told.index));
+  };
+  if (may && *may == (told.fault == consul::Fault::denied))
+    wrong("rights", *may ? "is denied though its token allows it" : "is not denied");
+  if (condition && may != false && *condition != told.done)
+    wrong("refusal", told.done ? "is done against its condition" : "is not done though its condition holds");
+  if (!told.done && model_.digest() != before) wrong("refusal", "is not done and changes the state");
+  if (told.done) judge_directory(decoded->operation);
   if (const auto* tick = std::get_if<models::Tick>(&decoded->operation)) {
     if (tick->now.shown >= Duration::zero()) models::advance(time_, *tick, agreed);
   } else {
     results_.emplace(command, result);
   }
   record();
-  book(decoded->operation, consul::decode_result(result));
+  book(decoded->operation, told);
   judge_sessions(decoded->operation);
   judge_state();
+}
+
+std::optional<consul::Rule> ConsulChronicle::right_for(const consul::Operation& operation) {
+  if (const auto* op = std::get_if<consul::KeyOp>(&operation); op && op->verb != consul::Verb::erase_tree)
+    return consul::Rule{consul::Resource::key, op->entry.key};
+  if (const auto* set = std::get_if<consul::SetQuery>(&operation))
+    return consul::Rule{consul::Resource::query, set->query.name};
+  const auto* token = std::get_if<consul::SetToken>(&operation);
+  const auto* removal = std::get_if<consul::Remove>(&operation);
+  if (std::holds_alternative<consul::SetPolicy>(operation) ||
+      (token != nullptr && token->how <= consul::SetToken::How::update) ||
+      (removal != nullptr && removal->what >= consul::Remove::What::policy))
+    return consul::Rule{consul::Resource::acl};
+  return std::nullopt;
+}
+
+// The closest rule counts, and of equally close ones the strictest.
+std::optional<bool> ConsulChronicle::allowed(const consul::Command& command) const {
+  const auto right = right_for(command.operation);
+  if (!right) return std::nullopt;
+  if (!command.caller) return true;
+  const consul::Directory& directory = model_.directory();
+  const std::string secret(command.caller->secret.empty() ? consul::anonymous_secret
+                                                          : std::string_view(command.caller->secret));
+  for (const auto& [accessor, token] : directory.tokens) {
+    if (token.secret != secret) continue;
+    std::set<std::pair<std::size_t, consul::Access>> matches;
+    for (const auto& [id, policy] : directory.policies) {
+      if (std::ranges::count(token.policies, id) == 0) continue;
+      for (const consul::Rule& rule : policy.rules) {
+        if (rule.resource == right->resource &&
+            (rule.prefix ? right->name.starts_with(rule.name) : right->name == rule.name))
+          matches.emplace(rule.prefix ? rule.name.size() : SIZE_MAX, rule.access);
+      }
+    }
+    if (matches.empty()) return command.caller->default_allow && right->resource != consul::Resource::acl;
+    return matches.rbegin()->second == consul::Access::write;
+  }
+  return false;
+}
+
+// Of one operation on a key, also where it is alone in a transaction. Locks have their own books.
+std::optional<bool> ConsulChronicle::holds(const consul::Operation& operation) const {
+  const auto* op = std::get_if<consul::KeyOp>(&operation);
+  if (const auto* txn = std::get_if<consul::Txn>(&operation); txn && txn->ops.size() == 1)
+    op = std::get_if<consul::KeyOp>(&txn->ops.front());
+  if (op == nullptr) return std::nullopt;
+  const auto entry = model_.entry(op->entry.key);
+  const bool same = op->entry.index.modify == (entry ? entry->index.modify : 0);
+  switch (op->verb) {
+    case consul::Verb::lock:
+    case consul::Verb::unlock: return std::nullopt;
+    case consul::Verb::cas: return same;
+    case consul::Verb::erase_cas: return !entry || same;
+    case consul::Verb::get: return entry.has_value();
+    case consul::Verb::check_index: return entry && same;
+    case consul::Verb::check_session: return entry && entry->session == op->entry.session;
+    case consul::Verb::check_not_exists: return !entry;
+    default: return true;
+  }
+}
+
+void ConsulChronicle::judge_directory(const consul::Operation& operation) {
+  const auto expect = [this](const std::string& id, bool there) {  // ids of different kinds differ
+    const consul::Directory& all = model_.directory();
+    if ((all.queries.contains(id) || all.policies.contains(id) || all.tokens.contains(id)) != there)
+      fail_("directory", id + (there ? " was set and is not there" : " was removed and is still there"));
+  };
+  if (const auto* set = std::get_if<consul::SetQuery>(&operation)) expect(set->query.id, true);
+  if (const auto* set = std::get_if<consul::SetPolicy>(&operation)) expect(set->policy.id, true);
+  if (const auto* set = std::get_if<consul::SetToken>(&operation)) expect(set->token.accessor, true);
+  if (const auto* removal = std::get_if<consul::Remove>(&operation)) expect(removal->id, false);
+}
+
+void ConsulChronicle::book_removal(const std::string& node, const std::string& service) {
+  if (service.empty()) joined_.erase(node);
+  std::erase_if(instances_, [&](const auto& each) {
+    return each.first == node && (service.empty() || each.second == service);
+  });
+}
+
+void ConsulChronicle::book_catalog(const consul::CatalogOp& op) {
+  const bool erases = op.verb == consul::Verb::erase || op.verb == consul::Verb::erase_cas;
+  if (const auto* node = std::get_if<consul::Node>(&op.record); node && erases) book_removal(node->name, "");
+  const auto* service = std::get_if<consul::Service>(&op.record);
+  if (service == nullptr || op.verb == consul::Verb::get) return;
+  erases ? book_removal(op.node, service->id) : void(instances_.emplace(op.node, service->id));
 }
 
 void ConsulChronicle::record() {
@@ -112,7 +213,7 @@ void ConsulChronicle::book_key(const consul::KeyOp& op, bool done) {
   } else if (op.verb == consul::Verb::unlock) {
     if (const auto held = holders_.extract(key); !held || held.mapped() != op.entry.session)
       fail_("lock", fmt::format("{} released {} without holding it", op.entry.session, key));
-  } else if (op.verb == consul::Verb::erase) {
+  } else if (op.verb == consul::Verb::erase || op.verb == consul::Verb::erase_cas) {
     holders_.erase(key);
   } else if (op.verb == consul::Verb::erase_tree) {
     std::erase_if(holders_, [&key](const auto& held) { return held.first.starts_with(key); });
@@ -124,9 +225,14 @@ void ConsulChronicle::book(const consul::Operation& operation, const consul::Res
   if (const auto* added = std::get_if<consul::Register>(&operation)) {
     if (added->service) instances_.emplace(added->node.name, added->service->id);
   } else if (const auto* gone = std::get_if<consul::Deregister>(&operation)) {
-    std::erase_if(instances_, [gone](const auto& each) {
-      return each.first == gone->node && (gone->service_id.empty() || each.second == gone->service_id);
-    });
+    if (gone->check_id.empty()) book_removal(gone->node, gone->service_id);
+  } else if (const auto* join = std::get_if<consul::Join>(&operation)) {
+    joined_.insert(join->node.name);
+    book_removal(join->node.name, std::string(consul::server_service));
+    if (join->server) instances_.emplace(join->node.name, join->server->id);
+  } else if (const auto* health = std::get_if<consul::NodeHealth>(&operation)) {
+    if (health->liveness == consul::Liveness::left && joined_.contains(health->node))
+      book_removal(health->node, "");
   } else if (const auto* create = std::get_if<consul::CreateSession>(&operation)) {
     leases_[create->session.id] = {create->session, now_, time_.ticks + 2};
   } else if (const auto* renew = std::get_if<consul::RenewSession>(&operation)) {
@@ -138,6 +244,8 @@ void ConsulChronicle::book(const consul::Operation& operation, const consul::Res
   } else if (const auto* txn = std::get_if<consul::Txn>(&operation)) {
     for (const auto& each : txn->ops) {
       if (const auto* of_key = std::get_if<consul::KeyOp>(&each)) book_key(*of_key, result.done);
+      if (const auto* other = std::get_if<consul::CatalogOp>(&each); other && result.done)
+        book_catalog(*other);
     }
   }
 }

@@ -5,6 +5,9 @@
 //   index     that of a topic is at least 1, never falls, and rises when the topic changes
 //   session   it lasts twice its TTL from its last renewal, and no longer in log time
 //   lock      it has one holder, which lives; nobody gets it during its lock delay
+//   rights    a command is denied if, and only if, the rules of its token do not allow it
+//   refusal   a command about a key is done if its condition holds; what is not done changes nothing
+//   directory it has the queries, policies and tokens that were set, and not those that were removed
 #pragma once
 
 #include <cstdint>
@@ -36,7 +39,12 @@ class ConsulChronicle {
   [[nodiscard]] static Shown shown(const models::consul::ConsulModel& model,
                                    const models::consul::Topic& topic);
 
+  // The one right that an operation takes. None where that is not so simple.
+  [[nodiscard]] static std::optional<models::consul::Rule> right_for(
+      const models::consul::Operation& operation);
+
   explicit ConsulChronicle(Fail fail);
+  [[nodiscard]] const models::consul::ConsulModel& model() const { return model_; }
   // `agreed`: as models::Place::agreed_time.
   void committed(const Bytes& command, Moment now, std::optional<Duration> agreed, std::int64_t drift_ppm);
 
@@ -55,7 +63,12 @@ class ConsulChronicle {
     Moment since{};
     Duration length{};
   };
+  [[nodiscard]] std::optional<bool> allowed(const models::consul::Command& command) const;
+  [[nodiscard]] std::optional<bool> holds(const models::consul::Operation& operation) const;
   void record();
+  void book_catalog(const models::consul::CatalogOp& op);
+  void book_removal(const std::string& node, const std::string& service);  // no service: the node
+  void judge_directory(const models::consul::Operation& operation);
   void book(const models::consul::Operation& operation, const models::consul::Result& result);
   void book_key(const models::consul::KeyOp& op, bool done);
   void judge_sessions(const models::consul::Operation& operation);
@@ -76,6 +89,7 @@ class ConsulChronicle {
     models::ClockReading last_tick;
   } time_;
   std::set<std::pair<std::string, std::string>> instances_;  // node, id
+  std::set<std::string> joined_;                             // nodes
   std::map<std::string, Lease> leases_;
   std::map<std::string, std::string> holders_;  // by key
   std::map<std::string, Delay> delays_;

@@ -39,7 +39,7 @@ class ConsulSessions final : public Companion {
     if (!attached(client) || client.rng.chance(0.02)) connect(client);
     if (!attached(client) || client.node->paused() || client.node->halted()) return;
     look(client);
-    if (!client.waits) send(client, draw(client));
+    if (!client.waits) send(client, draw_command(client));
   }
 
   void committed(const replica::Command& command, Index) override {
@@ -117,9 +117,9 @@ class ConsulSessions final : public Companion {
     }
   }
 
-  void send(Client& client, consul::Operation operation) {
+  void send(Client& client, const consul::Command& drawn) {
     client.waits = true;
-    const Bytes command = consul::encode({std::move(operation)});
+    const Bytes command = consul::encode(drawn);
     Node& node = *client.node;
     node.keyspace().propose(command, [this, &client, command](const replica::Outcome<Bytes>& outcome) {
       client.waits = false;
@@ -150,6 +150,94 @@ class ConsulSessions final : public Companion {
     std::string key = one_of(rng, rng.chance(0.8) ? "a/" : "ab", 3);
     return {verb,
             {.key = std::move(key), .value = Bytes::copy(one_of(rng, "", 2)), .session = client.session}};
+  }
+
+  consul::Command draw_command(Client& client) {
+    if (stage_->options.edition < 3) return {draw(client)};
+    Rng& rng = client.rng;
+    const std::uint64_t choice = rng.below(100);
+    consul::Command command{choice < 8    ? draw_condition(client)
+                            : choice < 16 ? draw_catalog(rng)
+                            : choice < 26 ? draw_directory(client)
+                                          : draw(client)};
+    if (ConsulChronicle::right_for(command.operation) && rng.chance(0.2)) {
+      std::string secret = rng.chance(0.2) ? "" : one_of(rng, "secret", 3);
+      command.caller = consul::Caller{std::move(secret), rng.chance(0.5)};
+    }
+    return command;
+  }
+
+  consul::Operation draw_condition(Client& client) const {
+    using consul::Verb;
+    Rng& rng = client.rng;
+    consul::KeyOp op = draw_key(client);
+    op.verb = static_cast<Verb>(rng.below(static_cast<std::uint64_t>(Verb::get_or_empty) + 1));
+    if (const auto entry = chronicle_.model().entry(op.entry.key); entry && rng.chance(0.7))
+      op.entry.index = entry->index;
+    if ((op.verb == Verb::cas || op.verb == Verb::erase_cas) && rng.chance(0.5)) return op;
+    return consul::Txn{{std::move(op)}};
+  }
+
+  // A transaction has one such operation. The chronicle does not see a check that goes and comes back in one.
+  consul::Operation draw_catalog(Rng& rng) const {
+    const consul::Node node{.name = one_of(rng, "n", 2), .address = one_of(rng, "10.0.0.", 2)};
+    const std::string id = one_of(rng, "i", 3);
+    const std::uint64_t choice = rng.below(100);
+    if (choice < 20) {
+      consul::Join join{node};
+      join.node.agent = NodeId(1);
+      const std::string server(consul::server_service);
+      if (rng.chance(0.5)) join.server = consul::Service{.id = server, .name = server};
+      return join;
+    }
+    if (choice < 35) return consul::NodeHealth{node.name, static_cast<consul::Liveness>(rng.below(3))};
+    if (choice < 40) return consul::Deregister{node.name, "", id};
+    const auto verb = static_cast<consul::Verb>(rng.below(static_cast<std::uint64_t>(consul::Verb::lock)));
+    consul::CatalogOp op{verb, node.name, node};
+    const consul::Host* host = rng.chance(0.7) ? chronicle_.model().catalog().host(node.name) : nullptr;
+    if (choice < 50) {
+      if (host != nullptr) std::get<consul::Node>(op.record).index = host->node.index;
+    } else if (choice < 75) {
+      consul::Service service{.id = id, .name = one_of(rng, "s", 3)};
+      if (host != nullptr && host->service(id) != nullptr) service.index = host->service(id)->service.index;
+      op.record = std::move(service);
+    } else {
+      consul::Check check{.id = id, .status = static_cast<consul::Status>(rng.below(3)), .service_id = id};
+      if (host != nullptr && host->check(id) != nullptr) check.index = host->check(id)->index;
+      op.record = std::move(check);
+    }
+    return consul::Txn{{std::move(op)}};
+  }
+
+  static consul::Operation draw_directory(Client& client) {
+    using What = consul::Remove::What;
+    Rng& rng = client.rng;
+    const std::string number = one_of(rng, "", 3);
+    const std::uint64_t choice = rng.below(100);
+    if (choice < 7) return consul::Remove{What::query, "q" + number};
+    if (choice < 14) return consul::Remove{What::policy, "p" + number};
+    if (choice < 21) return consul::Remove{What::token, "t" + number};
+    if (choice < 35) {
+      consul::Query query{.id = "q" + number, .name = "query" + number, .service = "s0"};
+      if (rng.chance(0.5)) query.session = client.session;
+      return consul::SetQuery{std::move(query), rng.chance(0.6)};
+    }
+    if (choice < 60) {
+      const auto access = [&rng] { return static_cast<consul::Access>(rng.below(4)); };
+      consul::Policy policy{.id = "p" + number, .name = "policy" + number};
+      policy.rules.push_back({consul::Resource::key, "a", true, consul::Access::write});
+      policy.rules.push_back({consul::Resource::key, "a/", true, access()});
+      policy.rules.push_back({consul::Resource::key, "a/0", false, access()});
+      policy.rules.push_back({consul::Resource::query, "", true, access()});
+      policy.rules.push_back({consul::Resource::acl, "", false, access()});
+      return consul::SetPolicy{std::move(policy), rng.chance(0.6)};
+    }
+    consul::SetToken set{{.accessor = "t" + number, .secret = "secret" + number}};
+    if (rng.chance(0.6)) set.how = static_cast<consul::SetToken::How>(rng.below(5));
+    for (auto left = rng.below(3); left != 0; --left) set.token.policies.push_back(one_of(rng, "p", 3));
+    if (rng.chance(0.3)) set.token.expires = some_time(rng);
+    set.original = one_of(rng, "t", 3);
+    return set;
   }
 
   consul::Operation draw(Client& client) {

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
 #include <xxhash.h>
 
 #include "api/proto/rpc.pb.h"
 #include "core/codec.h"
+#include "models/etcd/signed_batch.h"
 #include "sim/workloads/agreed_tick.h"
 #include "sim/workloads/parse.h"
 
@@ -20,6 +22,21 @@ constexpr std::int64_t shortest_ttl = 1;  // seconds; a lease asked for with les
 
 std::uint64_t hash_of(const Bytes& bytes) { return XXH3_64bits(bytes.data(), bytes.size()); }
 
+constexpr const char* other_realm = "signed for another realm";
+
+std::string part_of_batch(const EtcdChronicle::Place& place) {
+  return fmt::format("[error {}, revision {}: {}]", static_cast<int>(place.error), place.revision,
+                     place.told);
+}
+
+template <class Items>
+std::string sorted_words(const Items& items) {
+  std::string words;
+  for (const auto& item : std::multiset<typename Items::value_type>(items.begin(), items.end()))
+    words += fmt::format("{},", item);
+  return words;
+}
+
 }  // namespace
 
 std::vector<EtcdChronicle::Expiry> EtcdChronicle::committed(const replica::Command& command, Index index,
@@ -27,15 +44,105 @@ std::vector<EtcdChronicle::Expiry> EtcdChronicle::committed(const replica::Comma
   agreed_ = agreed;
   std::vector<Expiry> expired;
   if (command.body.empty()) return expired;
-  std::string told = execute(command, now, expired);
-  places_.try_emplace(hash_of(command.body), Place{index, revision(), std::move(told)});
+  std::string_view body = command.body.view();
+  EtcdRules::Asker asker;
+  if (!etcd::take_caller(body, asker.caller)) return expired;
+  Place place = carry_out(body, asker, now, expired);
+  place.index = index;
+  places_.try_emplace(hash_of(command.body), std::move(place));
   return expired;
 }
 
-std::string EtcdChronicle::execute(const replica::Command& command, Moment now,
+EtcdChronicle::Place EtcdChronicle::carry_out(std::string_view command, const EtcdRules::Asker& asker,
+                                              Moment now, std::vector<Expiry>& expired) {
+  const auto op = static_cast<etcd::Op>(command.front());
+  const std::string_view request = command.substr(1);
+  Place place;
+  place.error = rules_.refusal(op, request, asker, std::bind_front(&EtcdChronicle::attached, this));
+  if (place.error == etcd::Error::none) {
+    place.told = execute(op, request, now, expired);
+    place.error = rules_.execute(op, request, asker, place.told);
+  }
+  place.revision = revision();
+  return place;
+}
+
+std::set<std::string> EtcdChronicle::attached(std::optional<std::int64_t> lease) const {
+  std::set<std::string> keys;
+  for (const auto& [id, each] : leases_) {
+    if (!lease || *lease == id) keys.insert(each.keys.begin(), each.keys.end());
+  }
+  return keys;
+}
+
+EtcdChronicle::Place EtcdChronicle::in_words(std::string_view command, const etcd::Result& result) {
+  static constexpr etcd::Error of_the_store[] = {etcd::Error::lease_not_found, etcd::Error::lease_exists,
+                                                 etcd::Error::compacted, etcd::Error::future_revision};
+  Place place;
+  place.revision = result.revision;
+  if (std::ranges::count(of_the_store, result.error) == 0) place.error = result.error;
+  if (result.error != etcd::Error::none) return place;
+  const std::string_view body = result.body.view();
+  switch (static_cast<etcd::Op>(command.front())) {
+    case etcd::Op::txn: place.told = in_words(parse<pb::TxnResponse>(body)); break;
+    case etcd::Op::list_writers: place.told = body; break;
+    case etcd::Op::alarm: {
+      const auto response = parse<pb::AlarmResponse>(body);
+      for (const auto& each : response.alarms())
+        place.told += fmt::format("{} of {},", static_cast<int>(each.alarm()), each.memberid());
+      break;
+    }
+    case etcd::Op::lease_time_to_live: {
+      const auto response = parse<pb::LeaseTimeToLiveResponse>(body);
+      place.told = fmt::format("{} s {}", response.grantedttl(), sorted_words(response.keys()));
+      break;
+    }
+    case etcd::Op::lease_leases: {
+      const auto response = parse<pb::LeaseLeasesResponse>(body);
+      std::vector<std::int64_t> ids;
+      for (const auto& each : response.leases()) ids.push_back(each.id());
+      place.told = sorted_words(ids);
+      break;
+    }
+    case etcd::Op::signed_batch: {
+      const auto sent = etcd::SignedBatch::parse(Bytes::copy(command.substr(1))).value();
+      const auto receipt = codec::decode<etcd::Receipt>(result.body).value_or(etcd::Receipt());
+      if (receipt.verdict == etcd::Receipt::Verdict::other_realm) place.told = other_realm;
+      for (std::size_t i = 0; i < std::min(receipt.results.size(), sent.batch.commands.size()); ++i) {
+        const auto each = codec::decode<etcd::Result>(receipt.results[i]).value_or(etcd::Result());
+        place.told += part_of_batch(in_words(sent.batch.commands[i].view(), each));
+      }
+      break;
+    }
+    default: break;
+  }
+  return place;
+}
+
+std::string EtcdChronicle::execute(etcd::Op op, std::string_view request, Moment now,
                                    std::vector<Expiry>& expired) {
-  const std::string_view request = command.body.view().substr(1);
-  switch (static_cast<etcd::Op>(command.body.data()[0])) {
+  switch (op) {
+    case etcd::Op::signed_batch: {
+      const auto sent = etcd::SignedBatch::parse(Bytes::copy(request)).value();
+      if (sent.batch.realm != rules_.realm) return other_realm;
+      const EtcdRules::Asker asker{{sent.batch.user, sent.batch.auth_revision}, sent.key, sent.name};
+      std::string told;
+      for (const Bytes& each : sent.batch.commands)
+        told += part_of_batch(carry_out(each.view(), asker, now, expired));
+      if (rules_.writers.empty() || rules_.writers.contains(sent.key)) ++rules_.batches;
+      return told;
+    }
+    case etcd::Op::lease_time_to_live: {
+      const auto asked = parse<pb::LeaseTimeToLiveRequest>(request);
+      const auto at = leases_.find(asked.id());
+      return fmt::format("{} s {}", at == leases_.end() ? 0 : at->second.ttl,
+                         sorted_words(attached(asked.keys() ? asked.id() : 0)));
+    }
+    case etcd::Op::lease_leases: {
+      std::vector<std::int64_t> ids;
+      for (const auto& [id, lease] : leases_) ids.push_back(id);
+      return sorted_words(ids);
+    }
     case etcd::Op::put: {
       const auto put = parse<pb::PutRequest>(request);
       if (put.lease() == 0 || leases_.contains(put.lease())) this->put(put.key(), put.value(), put.lease());

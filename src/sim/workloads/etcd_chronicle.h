@@ -14,6 +14,7 @@
 #include "models/etcd/etcd_model.h"
 #include "replica/messages.h"
 #include "sim/kernel/clock.h"
+#include "sim/workloads/etcd_rules.h"
 
 namespace etcdserverpb {
 class Compare;
@@ -32,8 +33,9 @@ class EtcdChronicle {
   };
   struct Place {
     Index index;
-    std::int64_t revision = 0;  // of the store when the command was executed
-    std::string told{};         // of a transaction: what its response says, as in_words()
+    std::int64_t revision = 0;    // of the store when the command was executed
+    std::string told{};           // what its response says, as in_words()
+    models::etcd::Error error{};  // but for those that follow from keys, leases and revisions
   };
   struct Expiry {  // of a lease, decided by a tick
     std::int64_t id = 0;
@@ -64,6 +66,9 @@ class EtcdChronicle {
                                              std::int64_t revision) const;
   // Which branches it took, what it read and how much it deleted.
   [[nodiscard]] static std::string in_words(const etcdserverpb::TxnResponse& response);
+  // What a result says, in the terms of a Place.
+  [[nodiscard]] static Place in_words(std::string_view command, const models::etcd::Result& result);
+  [[nodiscard]] const EtcdRules& rules() const { return rules_; }
   // Where a command with these bytes was executed; for commands that are unlike all others.
   [[nodiscard]] std::optional<Place> place_of(const Bytes& command) const;
   [[nodiscard]] bool holds_lease(std::int64_t id) const { return leases_.contains(id); }
@@ -100,8 +105,13 @@ class EtcdChronicle {
   void next_revision(std::vector<Change> changes) { changes_.push_back(std::move(changes)); }
   void end_lease(std::int64_t id);
   void tick(const models::etcd::Tick& tick, Moment now, std::vector<Expiry>& expired);
-  std::string execute(const replica::Command& command, Moment now, std::vector<Expiry>& expired);
+  [[nodiscard]] std::set<std::string> attached(std::optional<std::int64_t> lease) const;
+  Place carry_out(std::string_view command, const EtcdRules::Asker& asker, Moment now,
+                  std::vector<Expiry>& expired);
+  std::string execute(models::etcd::Op op, std::string_view request, Moment now,
+                      std::vector<Expiry>& expired);
 
+  EtcdRules rules_;
   std::vector<std::vector<Change>> changes_{1};
   std::int64_t compacted_ = 0;
   std::optional<Duration> agreed_;  // of the command at hand

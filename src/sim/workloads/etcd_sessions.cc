@@ -8,7 +8,6 @@
 #include "check/session.h"
 #include "core/codec.h"
 #include "sim/kernel/draw.h"
-#include "sim/workloads/etcd_administration.h"
 #include "sim/workloads/parse.h"
 
 namespace quorate::sim {
@@ -27,6 +26,7 @@ const std::string everything(1, '\0');
 EtcdSessions::EtcdSessions(Stage& stage, Rng rng, std::uint32_t count, Pick pick)
     : stage_(&stage), pick_(std::move(pick)) {
   for (std::uint32_t i = 0; i < count; ++i) sessions_.push_back({.rng = rng.fork()});
+  if (stage.options.edition >= 3) administration_.emplace(chronicle_.rules(), rng.chance(0.5));
 }
 
 void EtcdSessions::begin() {
@@ -255,7 +255,6 @@ void EtcdSessions::draw_transaction(Rng& rng, std::int64_t revision, unsigned de
 Bytes EtcdSessions::draw(Session& session) {
   Rng& rng = session.rng;
   const auto lease = [&] { return draw_lease(rng); };
-  if (stage_->options.edition >= 3 && rng.chance(0.15)) return draw_etcd_administration(rng);
   if (stage_->tuning.transactions && rng.chance(0.4)) {
     pb::TxnRequest txn;
     std::vector<std::string> keys;
@@ -310,7 +309,9 @@ void EtcdSessions::write(std::uint32_t number) {
   Session& session = sessions_[number];
   session.busy = true;
   ++open_;
-  const Bytes command = draw(session);
+  const auto of_keys = [&] { return draw(session); };
+  const Bytes command =
+      administration_ ? administration_->draw(session.rng, draw_lease(session.rng), of_keys) : of_keys();
   check::Operation op{.client = session.client, .kind = check::OpKind::put, .invoked = ++position_};
   Node& node = *session.node;
   node.keyspace().propose(command, [this, number, command, op](replica::Outcome<Bytes> outcome) {
@@ -348,21 +349,27 @@ void EtcdSessions::committed(const replica::Command& command, Index index) {
 }
 
 void EtcdSessions::answered(const Bytes& command, const Bytes& result) {
-  const auto op = static_cast<etcd::Op>(command.data()[0]);
-  if (op != etcd::Op::put && op != etcd::Op::txn) return;  // the others are not unlike each other
+  std::string_view request = command.view();
+  if (etcd::Caller caller; !etcd::take_caller(request, caller)) return;
+  const auto op = static_cast<etcd::Op>(request.front());
+  const bool unique = administration_ ? op != etcd::Op::publish : op == etcd::Op::put || op == etcd::Op::txn;
   const auto place = chronicle_.place_of(command);
   const auto decoded = codec::decode<etcd::Result>(result);
-  if (!place || !decoded) return;
-  if (decoded->revision != place->revision)
-    fail("revision", fmt::format("the command of index {} was told revision {} instead of {}",
-                                 place->index.value, decoded->revision, place->revision));
-  if (op != etcd::Op::txn) return;
-  const std::string told = decoded->error == etcd::Error::none
-                               ? EtcdChronicle::in_words(parse<pb::TxnResponse>(decoded->body.view()))
-                               : std::string();
-  if (told != place->told)
-    fail("transaction", fmt::format("that of index {} was told \"{}\" instead of \"{}\"", place->index.value,
-                                    told, place->told));
+  if (!unique || !place || !decoded) return;
+  const auto said = EtcdChronicle::in_words(request, *decoded);
+  const auto differs = [&](const char* property, const auto& is, const auto& due) {
+    if (is == due) return;
+    fail(property, fmt::format("operation {} of index {} was told \"{}\" instead of \"{}\"",
+                               static_cast<int>(op), place->index.value, is, due));
+  };
+  differs("refusal", static_cast<int>(said.error), static_cast<int>(place->error));
+  differs("revision", said.revision, place->revision);
+  differs(op == etcd::Op::txn ? "transaction" : "answer", said.told, place->told);
+}
+
+bool EtcdSessions::refused(const Bytes& command) const {
+  const auto place = chronicle_.place_of(command);
+  return place && place->error != etcd::Error::none;
 }
 
 void EtcdSessions::final_checks() {

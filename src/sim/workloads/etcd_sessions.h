@@ -7,12 +7,14 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "check/history.h"
 #include "models/etcd/etcd_model.h"
 #include "sim/workloads/companion.h"
+#include "sim/workloads/etcd_administration.h"
 #include "sim/workloads/etcd_chronicle.h"
 #include "sim/world/node.h"
 #include "sim/world/stage.h"
@@ -32,6 +34,7 @@ class EtcdSessions final : public Companion {
   void half_done(Node& node) override;
   void answered(const Bytes& command, const Bytes& result) override;
   void final_checks() override;
+  [[nodiscard]] bool refused(const Bytes& command) const override;
 
  private:
   struct Session {
@@ -68,6 +71,7 @@ class EtcdSessions final : public Companion {
   Pick pick_;
   std::vector<Session> sessions_;
   EtcdChronicle chronicle_;
+  std::optional<EtcdAdministration> administration_;  // from edition 3 on
   check::History history_;  // of serializable reads and the puts of the same clients
   std::uint64_t position_ = 0;
   std::uint64_t clients_ = 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <variant>
 
+#include <fmt/format.h>
 #include <xxhash.h>
 
 #include "core/codec.h"
@@ -21,7 +22,93 @@ std::uint64_t name_of(const Bytes& command) { return XXH3_64bits(command.data(),
 
 ZnodeChronicle::ZnodeChronicle() {
   for (const auto& request : znode_planting()) model_.execute(znode::Command(request));
+  guards_[znode_access::servers_path] = {0, znode_access::anyone_may(znode::permission::read)};
+  record(znode_access::servers_path);
   record_changes();
+}
+
+// The reference knows neither identities nor servers. They are added here.
+znode::Answer ZnodeChronicle::execute(const znode::Command& command, std::vector<std::int64_t>& ended) {
+  if (const auto* wanted = std::get_if<znode::Configure>(&command); wanted && servers_ != wanted->servers) {
+    ++model_.tree.zxid;
+    set_servers(wanted->servers, wanted->time);
+  }
+  const auto* request = std::get_if<znode::Request>(&command);
+  znode::Answer answer = request != nullptr ? execute(*request) : model_.execute(command, &ended);
+  std::erase_if(guards_, [this](const auto& guard) {
+    const auto node = model_.tree.nodes.find(guard.first);
+    return node == model_.tree.nodes.end() || node->second.stat.czxid != guard.second.czxid;
+  });
+  return answer;
+}
+
+// The reference is told what this client may do, as if anyone might.
+znode::Answer ZnodeChronicle::execute(const znode::Request& request) {
+  for (const auto& [path, guard] : guards_)
+    model_.tree.nodes.at(path).permissions = znode_access::granted(guard.list, request.identities);
+  switch (static_cast<znode::OpCode>(request.type)) {
+    case znode::OpCode::create:
+    case znode::OpCode::set_acl: return set_list(request);
+    case znode::OpCode::reconfig: return reconfigure(request);
+    default: return model_.execute(znode::Command(request));
+  }
+}
+
+// A plain create is create2 without the stat in its answer.
+znode::Answer ZnodeChronicle::set_list(const znode::Request& request) {
+  const bool creates = request.type == static_cast<std::int32_t>(znode::OpCode::create);
+  znode::SetAclRequest wanted;
+  znode::Request known = request;
+  if (creates) {
+    wanted.acl = znode::jute::decode<znode::CreateRequest>(request.body.view()).value().acl;
+    known.type = static_cast<std::int32_t>(znode::OpCode::create2);
+  } else {
+    wanted = znode::jute::decode<znode::SetAclRequest>(request.body.view()).value();
+  }
+  const auto list = znode_access::accepted(wanted.acl, request.identities);
+  if (!list) return admit(request, znode::Error::invalid_acl);
+  znode::Answer answer = model_.execute(znode::Command(known));
+  if (answer.error != znode::Error::ok) return answer;
+  const std::string path(
+      creates ? znode::jute::decode<znode::Create2Response>(answer.body.view()).value().path : wanted.path);
+  guards_[path] = {model_.tree.nodes.at(path).stat.czxid, *list};
+  if (creates) answer.body = Bytes::adopt(znode::jute::encode(znode::CreateResponse{path}));
+  return answer;
+}
+
+znode::Answer ZnodeChronicle::reconfigure(const znode::Request& request) {
+  const auto wanted = znode::jute::decode<znode::ReconfigRequest>(request.body.view()).value();
+  const auto& node = model_.tree.nodes.at(znode_access::servers_path);
+  if (wanted.cur_config_id != -1 && wanted.cur_config_id != node.stat.mzxid)
+    return admit(request, znode::Error::bad_version);
+  if (wanted.new_members.empty()) return admit(request, znode::Error::bad_arguments);
+  if ((node.permissions & znode::permission::write) == 0) return admit(request, znode::Error::no_auth);
+  znode::Answer answer = admit(request, znode::Error::ok);
+  if (answer.error != znode::Error::ok) return answer;
+  set_servers(wanted.new_members, request.time);
+  answer.body = Bytes::adopt(
+      znode::jute::encode(znode::GetDataResponse{node.data, model_.tree.stat(znode_access::servers_path)}));
+  return answer;
+}
+
+// The request takes its zxid and changes nothing. An error of its session goes before `error`.
+znode::Answer ZnodeChronicle::admit(znode::Request request, znode::Error error) {
+  request.type = static_cast<std::int32_t>(znode::OpCode::check);
+  request.body = Bytes::adopt(znode::jute::encode(znode::PathAndVersionRequest{"/", -1}));
+  znode::Answer answer = model_.execute(znode::Command(std::move(request)));
+  if (answer.error == znode::Error::ok) answer.error = error;
+  return answer;
+}
+
+void ZnodeChronicle::set_servers(std::string_view servers, std::int64_t time) {
+  auto& tree = model_.tree;
+  auto& node = tree.nodes.at(znode_access::servers_path);
+  servers_ = std::string(servers);
+  node.data = fmt::format("{}\nversion={:x}", servers, tree.zxid);
+  node.stat.version = -1;
+  node.stat.mzxid = tree.zxid;
+  node.stat.mtime = time;
+  tree.changes.push_back({tree.zxid, znode::EventType::node_data_changed, znode_access::servers_path});
 }
 
 std::vector<ZnodeChronicle::Ending> ZnodeChronicle::committed(const replica::Command& command, Moment now,
@@ -35,7 +122,7 @@ std::vector<ZnodeChronicle::Ending> ZnodeChronicle::committed(const replica::Com
   }
   const std::uint64_t ticks = model_.ticks;
   std::vector<std::int64_t> ended;
-  const znode::Answer answer = model_.execute(*decoded, &ended);
+  const znode::Answer answer = execute(*decoded, ended);
   answers_.try_emplace(name_of(command.body), answer);
   record_changes();
   if (const auto* request = std::get_if<znode::Request>(&*decoded);
@@ -99,8 +186,13 @@ void ZnodeChronicle::record_changes() {
 void ZnodeChronicle::record(const std::string& path) {
   const auto& tree = model_.tree;
   std::optional<Node> node;
-  if (const auto found = tree.nodes.find(path); found != tree.nodes.end())
-    node = Node{tree.stat(path), found->second.data, found->second.permissions, tree.children(path)};
+  if (const auto found = tree.nodes.find(path); found != tree.nodes.end()) {
+    const auto guard = guards_.find(path);
+    node =
+        Node{tree.stat(path), found->second.data,
+             guard != guards_.end() ? guard->second.list : znode_access::anyone_may(znode::permission::all),
+             tree.children(path)};
+  }
   nodes_[path].emplace_back(tree.zxid, std::move(node));
 }
 

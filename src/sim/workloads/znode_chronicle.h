@@ -13,6 +13,7 @@
 #include "models/znode/reference_commands.h"
 #include "replica/messages.h"
 #include "sim/kernel/clock.h"
+#include "sim/workloads/znode_access.h"
 
 namespace quorate::sim {
 
@@ -26,7 +27,7 @@ class ZnodeChronicle {
   struct Node {
     models::znode::Stat stat;
     std::string data;
-    std::int32_t permissions = 0;
+    znode_access::List list;
     std::vector<std::string> children;
     friend bool operator==(const Node&, const Node&) = default;
   };
@@ -54,12 +55,24 @@ class ZnodeChronicle {
     Moment since{};
     Moment begun{};  // when the tick was committed that its time begins with
   };
+  struct Guard {
+    std::int64_t czxid = 0;  // a later node of the same path has a list of its own
+    znode_access::List list;
+  };
+  models::znode::Answer execute(const models::znode::Command& command, std::vector<std::int64_t>& ended);
+  models::znode::Answer execute(const models::znode::Request& request);
+  models::znode::Answer set_list(const models::znode::Request& request);
+  models::znode::Answer reconfigure(const models::znode::Request& request);
+  models::znode::Answer admit(models::znode::Request request, models::znode::Error error);
+  void set_servers(std::string_view servers, std::int64_t time);
   void record_changes();
   void record(const std::string& path);
   void hear(std::int64_t session, Moment now);
   void tick(const models::znode::Tick& tick, Moment now);
 
   models::znode::reference::Model model_;
+  std::map<std::string, Guard> guards_;  // by path; other nodes are open to anyone
+  std::optional<std::string> servers_;
   std::map<std::int64_t, Heard> heard_;
   std::map<std::string, std::vector<std::pair<std::int64_t, std::optional<Node>>>> nodes_;  // by zxid
   std::vector<models::znode::reference::Change> changes_;

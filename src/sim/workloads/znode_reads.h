@@ -18,7 +18,7 @@ struct ZnodeRead {
   [[nodiscard]] bool of_children() const;
   [[nodiscard]] std::string request() const;
   [[nodiscard]] bool answered_by(const models::znode::Answer& answer, const ZnodeChronicle& chronicle,
-                                 std::int64_t session) const;
+                                 std::int64_t session, const znode_access::Identities& identities) const;
 };
 
 }  // namespace quorate::sim

@@ -81,6 +81,12 @@ void ZnodeSessions::wake(std::uint32_t number) {
   if (session.node == nullptr || stopped_) return;
   if (choice < 40) {
     read(session);
+  } else if (choice == 40 && stage_->options.edition >= 3) {
+    const znode::Configure servers{fmt::format("server.{}", session.rng.below(2)), ++times_};
+    send(number, servers, [](Session&, const znode::Answer&) {});
+  } else if (choice == 41 && stage_->options.edition >= 3) {
+    session.identities = znode_access::draw_identities(session.rng);
+    model_of(session).identify(session.connection, session.identities);
   } else if (choice < 55) {
     send(number, znode::Touch{{session.id}}, [](Session&, const znode::Answer&) {});
   } else if (choice < 60) {
@@ -164,7 +170,8 @@ void ZnodeSessions::connected(Session& session) {
     fail("session", fmt::format("node {} is at zxid {:x}, and its client has seen {:x}",
                                 session.node->id().value, model.zxid(), session.seen));
   session.ear = &ears_.emplace_back();
-  session.connection = model.connect(session.id, session.attachment, {}, *session.ear);
+  if (stage_->options.edition >= 3) session.identities = znode_access::draw_identities(session.rng);
+  session.connection = model.connect(session.id, session.attachment, session.identities, *session.ear);
   znode::SetWatches2Request again;
   again.relative_zxid = session.seen;
   for (const auto& [path, mzxid] : session.watched)
@@ -230,7 +237,8 @@ void ZnodeSessions::read(Session& session) {
     return fmt::format("node {} reads {} (operation {}) at zxid {:x}", session.node->id().value, read.path,
                        static_cast<int>(read.type), answer.zxid);
   };
-  if (!read.answered_by(answer, chronicle_, session.id)) fail("local read", where() + " as it was not then");
+  if (!read.answered_by(answer, chronicle_, session.id, session.identities))
+    fail("local read", where() + " as it was not then");
   if (answer.zxid < session.seen) fail("local read", fmt::format("{}, after {:x}", where(), session.seen));
   session.seen = answer.zxid;
   const auto node = chronicle_.node_at(read.path, answer.zxid);
@@ -270,12 +278,18 @@ void ZnodeSessions::write(std::uint32_t number) {
   const bool ends = session.rng.chance(0.03);
   const auto draw =
       varied_ && session.rng.chance(0.1) ? znode::reference::draw_access : znode::reference::draw_request;
-  const znode::OpCode type = ends ? znode::OpCode::close_session : draw(session.rng, body);
+  znode::OpCode type = znode::OpCode::close_session;
+  if (!ends && stage_->options.edition >= 3 && session.rng.chance(0.2)) {
+    const auto servers = chronicle_.node_at(znode_access::servers_path, session.seen);
+    type = znode_access::draw_request(session.rng, servers ? servers->stat.mzxid : 0, body);
+  } else if (!ends) {
+    type = draw(session.rng, body);
+  }
   const znode::Request request{.session = session.id,
                                .attachment = session.attachment,
                                .type = static_cast<std::int32_t>(type),
                                .time = ++times_,
-                               .identities = {},
+                               .identities = session.identities,
                                .body = Bytes::adopt(std::move(body))};
   send(number, request, [](Session& asker, const znode::Answer& answer) {
     if (asker.ear->why) return;  // the connection is over: an answer behind a gap in the events is not given

@@ -62,6 +62,7 @@ class ZnodeSessions final : public Companion {
     std::uint64_t process = 0;  // of the node; another one knows nothing of the connection
     models::znode::ConnectionId connection = 0;
     Ear* ear = nullptr;
+    znode_access::Identities identities{};
     std::int64_t seen = 0;        // the highest zxid of an answer
     Watched watched{};            // and the mzxid it was seen with; 0: it was not there
     Watched children{};           // and the pzxid
