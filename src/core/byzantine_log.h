@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -53,6 +54,17 @@ using Event = std::variant<Committed, ReadReady, Refused, LeaderChanged, Members
 BOOST_DESCRIBE_STRUCT(Committed, (), (entries, checkpoint))
 BOOST_DESCRIBE_STRUCT(SendSnapshot, (), (to, epoch, index))
 
+// Part of the reason of a Halt, where the host's state is to blame.
+inline constexpr std::string_view state_differs = "differs from that of most members";
+
+struct Claim {  // the arguments of Keyring::verify
+  NodeId by;
+  Bytes text;
+  Bytes signature;
+};
+// The signatures that a replica would check if it got this message now. It is a hint, and changes nothing.
+using Foresight = std::function<std::vector<Claim>(NodeId from, const Bytes& message)>;
+
 struct Settings : replicated_log::Settings {
   std::shared_ptr<const Keyring> keys;         // the members' public ones, and its own
   Bytes domain;                                // its signatures are good for this keyspace alone
@@ -62,6 +74,10 @@ struct Settings : replicated_log::Settings {
   // The host fetches and checks states itself. A SendSnapshot to this node asks for one. The host answers
   // with a SnapshotReceived of that index once its own durable state is at least that far.
   bool host_fetches_states = false;
+  // Such a host does not have the state that the log begins with yet. The replica executes nothing until
+  // then.
+  bool bare = false;
+  std::shared_ptr<Foresight> foresight = {};  // the replica fills it in; good for as long as that lives
 };
 
 using Protocol = Driver<Request, Event>;

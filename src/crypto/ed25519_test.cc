@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include "crypto/key.h"
+
 namespace quorate::crypto {
 namespace {
 
@@ -29,6 +31,12 @@ TEST(Keyring, SignsAsTheStandardSays) {
   const auto keys = make_keyring({{NodeId(1), seed}}, {NodeId(1)});
   ASSERT_TRUE(keys);
   EXPECT_EQ(keys->sign(NodeId(1), "").view().substr(0, 3), "\xe5\x56\x43");
+}
+
+// libsodium alone refuses it. A liar could then make members of two releases disagree on a command.
+TEST(Key, TakesAKeyOfSmallOrderAsEarlierReleasesDo) {
+  const std::string neutral = '\1' + std::string(31, '\0');
+  EXPECT_TRUE(Key::from_public(neutral)->verify("text", neutral + std::string(32, '\0')));
 }
 
 }  // namespace

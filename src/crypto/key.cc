@@ -1,10 +1,14 @@
 #include "crypto/key.h"
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
+#include <stdexcept>
 #include <system_error>
 
 #include <openssl/err.h>
 #include <openssl/evp.h>
+#include <sodium.h>
 #include <unistd.h>
 
 namespace quorate::crypto {
@@ -26,6 +30,7 @@ bool worked(bool well) {
 }  // namespace
 
 std::optional<Key> Key::adopt(evp_pkey_st* made, bool signs) {
+  if (sodium_init() < 0) throw std::runtime_error("libsodium can not be initialised");
   Key key;
   key.signs_ = signs;
   key.key_.reset(made, EVP_PKEY_free);
@@ -46,18 +51,25 @@ std::optional<Key> Key::from_public(std::string_view bytes) {
   return adopt(EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, in(bytes), size), false);
 }
 
+// libsodium signs and verifies in less than half of OpenSSL's time.
 std::string Key::sign(std::string_view text) const {
   if (!signs_) return {};
   std::string signature(signature_bytes, '\0');
-  const Context context(EVP_MD_CTX_new(), EVP_MD_CTX_free);
-  std::size_t length = signature_bytes;
-  const bool made = EVP_DigestSignInit(context.get(), nullptr, nullptr, nullptr, key_.get()) == 1 &&
-                    EVP_DigestSign(context.get(), out(signature), &length, in(text), text.size()) == 1;
+  std::array<unsigned char, crypto_sign_ed25519_SECRETKEYBYTES> secret{};  // the seed, and the public key
+  std::ranges::copy(public_, secret.begin() + size);
+  std::size_t length = size;
+  const bool made =
+      EVP_PKEY_get_raw_private_key(key_.get(), secret.data(), &length) == 1 &&
+      crypto_sign_ed25519_detached(out(signature), nullptr, in(text), text.size(), secret.data()) == 0;
+  sodium_memzero(secret.data(), secret.size());
   return worked(made) ? signature : std::string();
 }
 
 bool Key::verify(std::string_view text, std::string_view signature) const {
   if (signature.size() != signature_bytes) return false;
+  if (crypto_sign_ed25519_verify_detached(in(signature), in(text), text.size(), in(public_)) == 0)
+    return true;
+  // OpenSSL also takes points of small order. Members of all releases must judge a signature alike.
   const Context context(EVP_MD_CTX_new(), EVP_MD_CTX_free);
   return worked(EVP_DigestVerifyInit(context.get(), nullptr, nullptr, nullptr, key_.get()) == 1 &&
                 EVP_DigestVerify(context.get(), in(signature), signature.size(), in(text), text.size()) == 1);

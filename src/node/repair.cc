@@ -1,4 +1,6 @@
 // A node's log or state that is found damaged at its start.
+#include "replica/bft/repair.h"
+
 #include <algorithm>
 
 #include "node/recovery.h"
@@ -21,6 +23,12 @@ std::expected<bool, std::string> holds_state(Store& store, const KeyspaceConfig&
   return !replica::State::read_applied(**live).index.none();
 }
 
+std::expected<std::vector<Write>, std::string> of_keyspace(
+    const KeyspaceConfig& keyspace, std::expected<std::vector<Write>, std::string> writes) {
+  if (!writes) return std::unexpected("keyspace '" + keyspace.name + "': " + writes.error());
+  return writes;
+}
+
 // What one group begins the new log with.
 std::expected<std::vector<Write>, std::string> beginning(const Config& config, Store& store, KeyspaceId id,
                                                          const Records& records, const Lost& lost) {
@@ -40,13 +48,14 @@ std::expected<std::vector<Write>, std::string> beginning(const Config& config, S
   const auto gone = lost.find(id);
   const auto protocols = keyspace->protocols();
   const auto configured = protocols.front().name;
+  if (auto charter = replica::charter_in(records, protocols))
+    return of_keyspace(*keyspace, replica::begin_forgetful(*std::move(charter), self, config.initial));
   auto writes =
       gone == lost.end()
           ? replica::Replica::rejoin(*store.home(*keyspace), self, records, protocols, configured)
           : replica::Replica::rejoin_without_state(self, records, gone->second, protocols, configured);
   if (!writes && keyspace->expendable) return closed;
-  if (!writes) return std::unexpected("keyspace '" + keyspace->name + "': " + writes.error());
-  return writes;
+  return of_keyspace(*keyspace, std::move(writes));
 }
 
 std::expected<Store::Beginnings, std::string> beginnings(const Config& config, Store& store,
@@ -71,6 +80,28 @@ std::expected<Store::Beginnings, std::string> beginnings(const Config& config, S
   return all;
 }
 
+// A node needs no record of its log if its states show that it has Byzantine keyspaces, and nothing else. A
+// pool has none of these.
+std::optional<Store::Beginnings> beginnings_without_records(const Config& config, Store& store) {
+  const auto held = store.states_held();
+  const auto is_pool = [&](const GroupConfig& group) { return group.name == config.recall.group; };
+  if (!held || held->empty() || held->size() != config.keyspaces.size() ||
+      !std::ranges::all_of(config.groups, is_pool))
+    return std::nullopt;
+  Store::Beginnings all;
+  for (const auto& keyspace : config.keyspaces) {
+    if (std::ranges::count(*held, keyspace.state()) == 0) return std::nullopt;
+    const auto home = store.home(keyspace);
+    const auto live = replica::Replica::recover_state(*home, {});
+    auto charter = live ? replica::charter_in(**live, keyspace.protocols()) : std::nullopt;
+    if (!charter) return std::nullopt;
+    auto writes = replica::begin_forgetful(*std::move(charter), config.self, config.initial);
+    if (!writes) return std::nullopt;
+    all[keyspace.group()] = *std::move(writes);
+  }
+  return all;
+}
+
 }  // namespace
 
 // Other members bring what the log and the lost states held. Until then each protocol abstains from what
@@ -84,12 +115,16 @@ std::expected<void, std::string> repair(Config& config, Store& store, Tap& tap, 
                            "join as a new one");
   };
   if (!config.repair) return refuse("the configuration says repair = \"refuse\"");
-  const auto saved = store.salvage_log();
+  auto saved = store.salvage_log();
+  std::optional<Store::Beginnings> forgetful;
+  if (!saved && saved.error().kind == storage::WalError::Kind::corrupt && lost.empty())
+    forgetful = beginnings_without_records(config, store);
+  if (forgetful) saved = store.abandon_log();
   if (!saved) return refuse(saved.error().what);
   if (const auto pool = saved->records.find(keyspace_id(config.recall.group)); pool != saved->records.end()) {
     if (auto recalled = config.recall_from(pool->second); !recalled) return refuse(recalled.error());
   }
-  const auto writes = beginnings(config, store, saved->records, lost);
+  const auto writes = forgetful ? *std::move(forgetful) : beginnings(config, store, saved->records, lost);
   if (!writes) return refuse(writes.error());
   for (const auto& keyspace : config.keyspaces) {
     if (!lost.contains(keyspace.group())) continue;

@@ -35,6 +35,20 @@ std::vector<std::uint64_t> hold_back(std::vector<std::uint64_t>& unsent, Pending
   return held;
 }
 
+// A Succession may name all who have left. A member may have come and gone since it was asked for, so the
+// leader adds those that it knows of. False: it must wait, since a change of members is not applied yet.
+bool note_departures(Command& command, const Common& common) {
+  if (proof::is_motion(command.body.view())) return true;
+  auto asked = codec::decode<Succession>(command.body);
+  if (!asked || !asked->departed) return true;
+  if (common.state.applied().index < common.membership_index) return false;
+  for (const NodeId node : common.state.departed()) {
+    if (std::ranges::count(*asked->departed, node) == 0) asked->departed->push_back(node);
+  }
+  command.body = codec::encode(*asked);
+  return true;
+}
+
 // Cuts `commands` into runs of about max_bytes and gives each to `use(span)`; stops when it says so.
 template <class Use>
 void in_batches(std::span<const Command> commands, std::size_t max_bytes, Use&& use) {
@@ -84,7 +98,8 @@ void Commands::pump_signed(Env& env) {
   forwarded_bytes_ = 0;
   successions_.clear();
   if (unsent_.empty() && report_.empty()) return;
-  if (congested_ || lags() || common_.generation_is_over() || !common_.membership.votes(common_.config.self))
+  if (congested_ || lags() || common_.generation_is_over() ||
+      common_.membership.find(common_.config.self) == nullptr)
     return;
   congested_ = true;
   common_.arm_tick(env);
@@ -129,6 +144,10 @@ void Commands::pump(Env& env) {
 void Commands::pump_successions(Env& env) {
   for (Command& command : std::exchange(successions_, {})) {
     if (common_.leads()) {
+      if (!note_departures(command, common_)) {
+        successions_.push_back(std::move(command));
+        continue;
+      }
       if (propose_batch(env, {{command}, common_.config.self})) refuse(std::span(&command, 1), true);
       if (!proof::is_motion(command.body.view())) common_.may_end_at = common_.lineage.last_entry();
     } else if (command.id.origin == common_.config.self) {

@@ -36,6 +36,7 @@ std::optional<SnapshotMeta> Flushes::flushed(Index upto) {
 void Flushes::restored() {
   flushing_.reset();
   upto_ = common_.state.applied().index;
+  if (common_.lineage.byzantine()) common_.lineage.flushed(upto_);
 }
 
 }  // namespace quorate::replica

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <boost/describe.hpp>
@@ -52,11 +53,17 @@ struct Succession {
       {};  // of the next one, where a Byzantine protocol ends or begins; empty: the same
   // What the asker had applied. No entry names the first members, so a node that joined may get here without
   // knowing any. Then no entry has changed them, and these are the first.
+  // Where a Byzantine generation ends and the next has learners, this names all members, and `members` the
+  // voters. So release 0.2 counts the votes for it as this one does.
   Membership known = {};
   // Where a Byzantine protocol begins. Its members compare whole states, and a node that joined or lost its
   // state may have noted other departures than the rest.
   std::optional<std::vector<NodeId>> departed = {};
 };
+// The members that a Succession of a Byzantine generation names; empty: the same.
+[[nodiscard]] inline const std::vector<Member>& members_named(const Succession& motion) {
+  return motion.members.empty() || motion.known.members.empty() ? motion.members : motion.known.members;
+}
 struct SuccessionResult {
   bool done = false;
   Generation now;
@@ -73,6 +80,10 @@ struct GenerationRecord {
   Membership first = {};  // before entry 1, as the first protocol told it; empty: as configured
 };
 inline constexpr const char* generation_key = "host/generation";
+// One of these may follow the name of the protocol in that record. Release 0.2 would vote or execute where it
+// must not, and so refuses to start.
+inline constexpr std::string_view forgetful_mark = ", being repaired";  // Lineage::forgetful()
+inline constexpr std::string_view bare_mark = ", without its state";    // Lineage::begin_bare()
 
 // What a received state notes of its sender. It is durable with that state, since a crash may come before the
 // generation's protocol has written anything.

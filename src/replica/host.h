@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <expected>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -55,6 +56,13 @@ class Host {
     return {};
   }
   virtual void inform(const std::string& /*what*/) {}  // as warn(), of what is no trouble
+  // Runs `job` on another thread, and then `done` as any other call of the replica, unless that is gone. The
+  // job shares nothing with the replica that either changes. False: there is no other thread, and neither
+  // runs.
+  [[nodiscard]] virtual bool work(std::move_only_function<void()> /*job*/,
+                                  std::move_only_function<void(Env&)> /*done*/) {
+    return false;
+  }
 };
 
 // What Byzantine protocols need. The host must also prove the sender of each frame.
@@ -62,6 +70,7 @@ struct Signing {
   std::shared_ptr<const Keyring> keys;
   Bytes domain;                  // names cluster and keyspace: signatures are good nowhere else
   std::vector<NodeId> sponsors;  // of a node that joins: the members that it knows before it has a state
+  std::shared_ptr<byzantine_log::Foresight> foresight = {};  // the replica's to fill in
 };
 
 // A member's part in the verifiable log (certifier.h). Once that has begun, it goes on whatever `wanted`
@@ -108,6 +117,13 @@ struct Config {
   bool strict_reconfiguration = true;
   Duration answer_timeout = 1s;
   Verifiable verifiable = {};
+  // Under Byzantine protocols. So many signatures of messages are checked in place in one turn, since another
+  // thread takes as long to answer. The rest are the host's work (bft/clerk.h).
+  std::size_t checks_in_a_turn = 4;
+  // A member that missed the end of a generation votes in the next one without a state, once so many attempts
+  // have found none (bft/borrower.h).
+  unsigned attempts_before_voting = 2;
+  bool resting_clock = false;  // it votes that the clock may rest (bft/clock.h); release 0.2 can not follow
 };
 
 }  // namespace quorate::replica

@@ -34,7 +34,18 @@ void blank_void_changes(const GenerationRecord& record, std::vector<Entry>& log)
   }
 }
 
+bool has_mark(const std::map<RecordKey, Bytes>& records, std::string_view mark) {
+  const auto record = records.find(generation_key);
+  if (record == records.end()) return false;
+  const auto decoded = codec::decode<GenerationRecord>(record->second);
+  return decoded && decoded->generation.protocol.ends_with(mark);
+}
+
 }  // namespace
+
+bool recorded_as_forgetful(const std::map<RecordKey, Bytes>& records) {
+  return has_mark(records, forgetful_mark);
+}
 
 std::expected<Generation, std::string> recorded_generation(const std::map<RecordKey, Bytes>& records,
                                                            std::span<const Descriptor> protocols,
@@ -44,6 +55,9 @@ std::expected<Generation, std::string> recorded_generation(const std::map<Record
     auto decoded = codec::decode<GenerationRecord>(record->second);
     if (!decoded) return std::unexpected("the record of its protocol can not be decoded");
     found = std::move(decoded->generation);
+    for (const std::string_view mark : {forgetful_mark, bare_mark}) {
+      if (found.protocol.ends_with(mark)) found.protocol.resize(found.protocol.size() - mark.size());
+    }
   } else if (const auto author = std::ranges::find_if(
                  protocols, [&](const auto& each) { return each.wrote != nullptr && each.wrote(records); });
              author != protocols.end()) {
@@ -70,6 +84,7 @@ std::unique_ptr<Lineage::Protocol> Lineage::resume(Recovered recovered, Generati
   if (runs == nullptr && now_.number == 0) runs = nameless(protocols_);
   if (runs == nullptr) return nullptr;
   recall(recovered);
+  bare_ = has_mark(recovered.records, bare_mark);
   auto record = recovered.records.extract(generation_key);
   if (record) {
     if (auto decoded = codec::decode<GenerationRecord>(record.mapped())) {
@@ -99,7 +114,8 @@ std::unique_ptr<Lineage::Protocol> Lineage::make(const Descriptor& runs, replica
   if (!byzantine_) return runs.make(settings, std::move(recovered));
   if (now_.number == 0)
     drop_contexts((recovered.snapshot ? recovered.snapshot->membership : settings.initial).members);
-  return adapt(runs.make_byzantine, settings, signing_, std::move(recovered));
+  const Part part = forgetful_ ? Part::none : bare_ ? Part::bare : Part::whole;
+  return adapt(runs.make_byzantine, settings, signing_, std::move(recovered), part);
 }
 
 std::unique_ptr<Lineage::Protocol> Lineage::adopt(const Recovered& recovered, Generation next,
@@ -109,6 +125,7 @@ std::unique_ptr<Lineage::Protocol> Lineage::adopt(const Recovered& recovered, Ge
 }
 
 void Lineage::recall(const Recovered& recovered) {
+  forgetful_ = recorded_as_forgetful(recovered.records);
   for (const auto& [key, value] : recovered.records) {
     if (key != generation_key) records_.insert(key);
   }
@@ -118,14 +135,35 @@ void Lineage::recall(const Recovered& recovered) {
 
 std::unique_ptr<Lineage::Protocol> Lineage::begin(Generation next, const SnapshotMeta& state, bool durable,
                                                   std::vector<Entry> rest, NodeId first_leader) {
+  bare_ = false;
+  return enter(std::move(next), state, durable, std::move(rest), first_leader);
+}
+
+std::unique_ptr<Lineage::Protocol> Lineage::begin_bare(Generation next, const Membership& members) {
+  const SnapshotMeta first{next.past.back().end, {}, members, {}};
+  bare_ = true;
+  return enter(std::move(next), first, false, {}, NodeId());
+}
+
+// It never ran a protocol of the other kind behind the generation that it knew: see bft/repair.h.
+void Lineage::note_present(std::uint64_t generation) {
+  present_ = generation;
+  if (!forgetful_ || byzantine_ || now_.number < generation) return;
+  forgetful_ = false;
+  record();
+}
+
+std::unique_ptr<Lineage::Protocol> Lineage::enter(Generation next, const SnapshotMeta& state, bool durable,
+                                                  std::vector<Entry> rest, NodeId first_leader) {
   const auto* runs = find(next.protocol);
   if (runs == nullptr || runs->begin_with == nullptr) return nullptr;
   // A Byzantine protocol begins where it did at all others, also if the state is further.
   if (runs->make_byzantine && !next.past.empty() && next.past.back().end < state.index) {
     const SnapshotMeta first{next.past.back().end, {}, state.membership, {}};
-    return begin(std::move(next), first, durable, std::move(rest), first_leader);
+    return enter(std::move(next), first, durable, std::move(rest), first_leader);
   }
   now_ = std::move(next);
+  if (present_ && now_.number > *present_) forgetful_ = false;
   begins_ = state;
   changes_.erase(changes_.upper_bound(state.index), changes_.end());
   begins_open_ = !durable;
@@ -138,6 +176,7 @@ std::unique_ptr<Lineage::Protocol> Lineage::begin(Generation next, const Snapsho
     add(TruncateFrom{rest.front().index});
     add(AppendEntries{std::move(rest)});
   }
+  if (bare_) add(TruncateFrom{cut_.next()});  // these entries do not lead to its beginning
   add(TruncateFrom{state.index.next()});
   if (durable) add(SnapshotTaken{state});
   // Who comes to it later has what is left of a received state: what else there is to know, the others tell.
@@ -162,7 +201,8 @@ void Lineage::add(Write write) {
 }
 
 void Lineage::record() {
-  const GenerationRecord written{now_, begins_, std::vector(changes_.begin(), changes_.end()), first_};
+  GenerationRecord written{now_, begins_, std::vector(changes_.begin(), changes_.end()), first_};
+  if (forgetful_ || bare_) written.generation.protocol += forgetful_ ? forgetful_mark : bare_mark;
   add(PutRecord{generation_key, codec::encode(written)});
 }
 
@@ -170,6 +210,7 @@ void Lineage::flushed(Index upto) {
   if (!begins_open_ || upto < begins_.index) return;
   begins_open_ = false;
   add(SnapshotTaken{begins_});
+  if (std::exchange(bare_, false)) record();
 }
 
 // What is due goes with whatever the protocol writes next, as one. Until then a crash takes the node back to

@@ -28,6 +28,8 @@ namespace quorate::replica {
     const std::map<RecordKey, Bytes>& records, std::span<const Descriptor> protocols,
     std::string_view configured);
 
+[[nodiscard]] bool recorded_as_forgetful(const std::map<RecordKey, Bytes>& records);
+
 class Lineage {
  public:
   using Protocol = replicated_log::Protocol;
@@ -53,6 +55,15 @@ class Lineage {
   // `rest`, the last of them, are in it. Null where the protocol is not there.
   [[nodiscard]] std::unique_ptr<Protocol> begin(Generation next, const SnapshotMeta& state, bool durable,
                                                 std::vector<Entry> rest, NodeId first_leader);
+  // Begins a Byzantine generation whose state is yet to come. Its protocol votes, and executes nothing.
+  [[nodiscard]] std::unique_ptr<Protocol> begin_bare(Generation next, const Membership& members);
+
+  // This node may have voted in a Byzantine generation, and has lost its records (bft/renewal.h). It runs no
+  // Byzantine protocol until it enters a generation behind the one that is noted as present.
+  [[nodiscard]] bool forgetful() const { return forgetful_; }
+  void note_present(std::uint64_t generation);
+  [[nodiscard]] const std::optional<std::uint64_t>& present() const { return present_; }
+
   void note_receipt(const Receipt& receipt) {
     receipt_ = receipt;
   }  // of the state, before a protocol is made
@@ -90,6 +101,8 @@ class Lineage {
   [[nodiscard]] std::uint64_t tag() const { return now_.number << 56U & tag_bits; }
   std::unique_ptr<Protocol> make(const Descriptor& runs, replicated_log::Settings settings,
                                  Recovered recovered);
+  std::unique_ptr<Protocol> enter(Generation next, const SnapshotMeta& state, bool durable,
+                                  std::vector<Entry> rest, NodeId first_leader);
   void recall(const Recovered& recovered);
   void add(Write write);  // to what is due
   void note(const Write& write);
@@ -100,6 +113,9 @@ class Lineage {
   Signing signing_;
   Generation now_;
   bool byzantine_ = false;
+  bool bare_ = false;
+  bool forgetful_ = false;
+  std::optional<std::uint64_t> present_;
   SnapshotMeta begins_;       // none: where its log does
   bool begins_open_ = false;  // the log is not cut there yet
   std::vector<Entry> unapplied_;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "core/bytes.h"
 #include "core/entry.h"
 #include "core/ids.h"
+#include "replica/generation.h"
 
 namespace quorate::replica {
 
@@ -135,12 +137,14 @@ struct Standing {
   std::uint64_t runs = 0;     // the generation of the sender's protocol
   std::uint64_t reached = 0;  // that of its state
   bool byzantine = true;      // its protocol is
+  Index applied = {};
 };
 struct AskOffer {
   std::uint64_t attempt = 0;  // each is answered with one state, however often it is asked
   Index least;
   bool current = false;  // the state as it is, not that of the latest checkpoint
   bool send = false;     // its rows, as SnapshotChunks
+  bool charter = false;  // and a Charter
 };
 struct Offer {
   std::uint64_t attempt = 0;
@@ -148,6 +152,20 @@ struct Offer {
   std::string fingerprint;
   std::uint64_t bytes = 0;
   friend bool operator==(const Offer&, const Offer&) = default;
+};
+
+struct Charter {  // all that it takes to vote in the generation that the sender runs
+  Generation generation;
+  Membership members;
+  friend bool operator==(const Charter&, const Charter&) = default;
+};
+struct AskRenewal {  // its sender has forgotten its votes (bft/renewal.h)
+  std::uint64_t incarnation = 0;
+  std::optional<std::uint64_t> ends = {};  // it can vote once this generation is over; none: it does not know
+};
+struct Present {  // no later generation had begun when that incarnation first asked
+  std::uint64_t incarnation = 0;
+  std::uint64_t generation = 0;
 };
 
 // Of the verifiable log. The answer comes once the member's own tree has that size.
@@ -159,9 +177,10 @@ struct SignatureTold {
   std::string signature;  // of the checkpoint
 };
 
-using Frame = std::variant<ProtocolFrame, Forward, ForwardRefused, ForwardReconfigure, ForwardTransfer,
-                           ForwardAnswer, SnapshotChunk, SnapshotAck, DigestAsk, DigestTold, GenerationBegun,
-                           AskRest, Rest, Standing, AskOffer, Offer, AskSignature, SignatureTold>;
+using Frame =
+    std::variant<ProtocolFrame, Forward, ForwardRefused, ForwardReconfigure, ForwardTransfer, ForwardAnswer,
+                 SnapshotChunk, SnapshotAck, DigestAsk, DigestTold, GenerationBegun, AskRest, Rest, Standing,
+                 AskOffer, Offer, AskSignature, SignatureTold, Charter, AskRenewal, Present>;
 
 BOOST_DESCRIBE_STRUCT(ProtocolFrame, (), (message, generation))
 BOOST_DESCRIBE_STRUCT(Forward, (), (commands, succession))
@@ -178,9 +197,12 @@ BOOST_DESCRIBE_STRUCT(DigestTold, (), (index, digest, format))
 BOOST_DESCRIBE_STRUCT(GenerationBegun, (), (generation))
 BOOST_DESCRIBE_STRUCT(AskRest, (), (generation, from))
 BOOST_DESCRIBE_STRUCT(Rest, (), (generation, entries, last))
-BOOST_DESCRIBE_STRUCT(Standing, (), (runs, reached, byzantine))
-BOOST_DESCRIBE_STRUCT(AskOffer, (), (attempt, least, current, send))
+BOOST_DESCRIBE_STRUCT(Standing, (), (runs, reached, byzantine, applied))
+BOOST_DESCRIBE_STRUCT(AskOffer, (), (attempt, least, current, send, charter))
 BOOST_DESCRIBE_STRUCT(Offer, (), (attempt, index, fingerprint, bytes))
+BOOST_DESCRIBE_STRUCT(Charter, (), (generation, members))
+BOOST_DESCRIBE_STRUCT(AskRenewal, (), (incarnation, ends))
+BOOST_DESCRIBE_STRUCT(Present, (), (incarnation, generation))
 BOOST_DESCRIBE_STRUCT(AskSignature, (), (size))
 BOOST_DESCRIBE_STRUCT(SignatureTold, (), (size, signature))
 

@@ -16,6 +16,8 @@ std::expected<std::unique_ptr<storage::Engine>, Replica::StateError> Replica::re
   };
   const Index wanted = recovered.snapshot ? recovered.snapshot->index : Index();
   auto live = home.open_live();
+  if (std::string why; live && (*live)->get(storage::Table::system, condemned_key, why))
+    live = std::unexpected(storage::IoError{storage::IoErrorKind::corrupt, std::move(why)});
   // From the first entry on, be there none: then its records tell this log from one that was lost itself.
   const bool replayed = !recovered.snapshot && !(recovered.log.empty() && recovered.records.empty());
   if (!live && live.error().kind == storage::IoErrorKind::corrupt && replayed) {
@@ -77,7 +79,9 @@ std::expected<std::vector<Write>, std::string> Replica::rejoin_without_state(
 // The record of the generation stays beside those of its protocol. That its log leads to the beginning of it
 // is not to be counted on any more.
 static std::expected<std::vector<Write>, std::string> with_record(
-    std::expected<std::vector<Write>, std::string> writes, const Generation& generation) {
+    std::expected<std::vector<Write>, std::string> writes, Generation generation,
+    const std::map<RecordKey, Bytes>& records) {
+  if (recorded_as_forgetful(records)) generation.protocol += forgetful_mark;
   if (writes && !generation.protocol.empty())
     writes->emplace_back(PutRecord{generation_key, codec::encode(GenerationRecord{generation, {}})});
   return writes;
@@ -96,7 +100,8 @@ std::expected<std::vector<Write>, std::string> Replica::rejoin(storage::EngineHo
   const auto generation = recorded_generation(records, protocols, configured);
   if (!generation) return std::unexpected(generation.error());
   const auto* runs = protocol_of(*generation, protocols);
-  return with_record(rejoin(home, self, records, runs != nullptr ? runs->rejoin : nullptr), *generation);
+  return with_record(rejoin(home, self, records, runs != nullptr ? runs->rejoin : nullptr), *generation,
+                     records);
 }
 
 std::expected<std::vector<Write>, std::string> Replica::rejoin_without_state(
@@ -106,7 +111,7 @@ std::expected<std::vector<Write>, std::string> Replica::rejoin_without_state(
   if (!generation) return std::unexpected(generation.error());
   const auto* runs = protocol_of(*generation, protocols);
   return with_record(rejoin_without_state(self, records, members, runs != nullptr ? runs->rejoin : nullptr),
-                     *generation);
+                     *generation, records);
 }
 
 }  // namespace quorate::replica

@@ -5,7 +5,10 @@
 
 #include "core/alternatives.h"
 #include "core/excuse.h"
+#include "replica/bft/clerk.h"
+#include "replica/bft/clock.h"
 #include "replica/bft/contexts.h"
+#include "replica/bft/renewal.h"
 #include "replica/certifier.h"
 
 namespace quorate::replica {
@@ -51,15 +54,16 @@ Replica::Replica(Config config, Host& host, std::unique_ptr<rl::Protocol> protoc
       snapshots_(common_, runner_),
       catching_up_(common_, snapshots_),
       digests_(common_),
-      guard_(common_, runner_, flushes_, commands_, snapshots_),
-      certifier_(std::make_unique<Certifier>(common_, commands_)) {}
+      guard_(common_, runner_, flushes_, commands_, reads_, snapshots_),
+      certifier_(std::make_unique<Certifier>(common_, commands_)),
+      clerk_(std::make_unique<Clerk>(common_, std::bind_front(&Replica::take, this))) {}
 
 Replica::Replica(Config config, Host& host, Recovered recovered, storage::EngineHome& home,
                  std::unique_ptr<storage::Engine> live, std::unique_ptr<models::Model> model)
     : Replica(std::move(config), host, nullptr, home, std::move(live), std::move(model)) {
   const Config& set = common_.config;
   Lineage& lineage = common_.lineage;
-  lineage = Lineage(set.protocols, set.settings, set.signing);
+  lineage = Lineage(set.protocols, set.settings, clerk_->signing());
   lineage.note_receipt(State::read_receipt(common_.state.engine()));
   auto recorded = recorded_generation(recovered.records, set.protocols, set.protocol);
   if (!recorded) {
@@ -104,7 +108,10 @@ void Replica::start(Env& env) {
 
 void Replica::receive(Env& env, NodeId from, const Bytes& bytes) {
   if (common_.halted || from.none() || from == common_.config.self) return;
-  if (!guard_.worth_decoding(from, bytes.size())) return;
+  if (guard_.worth_decoding(from, bytes.size()) && !clerk_->holds(from, bytes)) take(env, from, bytes);
+}
+
+void Replica::take(Env& env, NodeId from, const Bytes& bytes) {
   auto frame = codec::decode<Frame>(bytes);
   if (!frame || !guard_.admits(from, *frame)) return;
   changes_.heard_from(from);
@@ -122,6 +129,9 @@ void Replica::receive(Env& env, NodeId from, const Bytes& bytes) {
                           },
                           [&](const AskOffer& told) { guard_.lender().on_frame(env, from, told); },
                           [&](Offer& told) { guard_.borrower().on_frame(env, from, std::move(told)); },
+                          [&](Charter& told) { guard_.borrower().on_frame(from, std::move(told)); },
+                          [&](const AskRenewal& told) { guard_.renewal().on_frame(env, from, told); },
+                          [&](const Present& told) { guard_.renewal().on_frame(from, told); },
                           [&](const SnapshotAck& told) { snapshots_.on_frame(env, from, told); },
                           [&](const DigestAsk& told) { digests_.on_frame(from, told); },
                           [&](DigestTold& told) { digests_.on_frame(from, std::move(told)); },
@@ -178,12 +188,15 @@ void Replica::flushed(Env& env, Index upto) {
 void Replica::pump(Env& env) {
   if (common_.halted) return;
   if (byzantine() && common_.generation_is_over()) generation_over(env);
+  if (auto charter = guard_.charter()) begin_bare(env, *std::move(charter));
   guard_.pump(env);
   snapshots_.pump(env);
   changes_.pump(env);
   certifier_->pump(env);
+  const bool reads_wait = byzantine() && !reads_.idle() && guard_.clock().holds_reads(env);
   commands_.pump(env);
-  reads_.pump(env);
+  if (!reads_wait) reads_.pump(env);
+  clerk_->turn_ended();
 }
 
 void Replica::told(Env& env, rl::Event&& event) {
@@ -198,7 +211,10 @@ void Replica::told(Env& env, rl::Event&& event) {
                                  [&](const rl::Restore& told) {
                                    byzantine() ? guard_.protocol_lacks(told.meta.index) : on(env, told);
                                  },
-                                 [&](const rl::Halt& told) { common_.halt(told.reason); },
+                                 [&](const rl::Halt& told) {
+                                   const bool its_state = told.reason.ends_with(byzantine_log::state_differs);
+                                   its_state ? guard_.condemn_state(told.reason) : common_.halt(told.reason);
+                                 },
                                  [&](const rl::Rejoining& told) { on(told); }});
 }
 
@@ -317,7 +333,7 @@ void Replica::tick(Env& env) {
   changes_.expire(env);
   if (const auto flaw = snapshots_.tend(env)) {
     common_.host.warn("the state of this node is damaged, and is sent to nobody: " + *flaw);
-    if (byzantine()) return common_.halt("its state is damaged: " + *flaw);  // the others bear that
+    if (byzantine()) return guard_.condemn_state("its state is damaged: " + *flaw);  // the others bear that
     if (auto command = model().diverged(common_.config.self))
       propose(env, std::move(*command), [](const Outcome<Bytes>&) {});
   }
@@ -409,13 +425,16 @@ Replica::Status Replica::status() const {
 
 std::vector<std::string> Replica::abilities() {
   auto all = model().abilities();
-  all.emplace_back(proof::ability);
+  all.insert(all.end(), {proof::ability, learners_ability, resting_ability});
   return all;
 }
 
 std::vector<std::string> Replica::relies_on() {
   auto all = model().relies_on();
   if (common_.state.log().rows() != 0) all.emplace_back(proof::ability);
+  const Membership& members = common_.membership;
+  if (byzantine() && members.voters().size() != members.members.size()) all.emplace_back(learners_ability);
+  if (common_.state.council().may_rest()) all.emplace_back(resting_ability);
   return all;
 }
 

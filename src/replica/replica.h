@@ -39,6 +39,7 @@
 namespace quorate::replica {
 
 class Certifier;
+class Clerk;
 
 class Replica : private Runner::Listener {
  public:
@@ -160,8 +161,8 @@ class Replica : private Runner::Listener {
   [[nodiscard]] const Snapshots::Sent& snapshots_sent() const { return snapshots_.sent(); }
   [[nodiscard]] bool rejoining() const { return common_.rejoining; }
   [[nodiscard]] const Generation& generation() const { return common_.lineage.now(); }
-  // Its members may lie. Changes of members and of the protocol must then be asked of f + 1 members, there
-  // are no learners, and leadership is not handed over.
+  // Its members may lie. Changes of members and of the protocol must then be asked of f + 1 members, and
+  // leadership is not handed over.
   [[nodiscard]] bool byzantine() const { return common_.lineage.byzantine(); }
   [[nodiscard]] std::vector<NodeId> counting() const { return common_.counting(); }   // whose word does
   [[nodiscard]] Index generation_begins() const { return common_.lineage.begins(); }  // behind this entry
@@ -190,6 +191,7 @@ class Replica : private Runner::Listener {
   void on(Env& env, const replicated_log::Restore& event);
   void on(const replicated_log::Rejoining& event);
 
+  void take(Env& env, NodeId from, const Bytes& frame);
   void on_frame(Env& env, NodeId from, ProtocolFrame&& frame);
   void on_frame(Env& env, NodeId from, SnapshotChunk&& frame);
   void apply(Env& env);
@@ -202,6 +204,8 @@ class Replica : private Runner::Listener {
   void compare_digests(Env& env);
 
   void forget_protocol(Env& env);
+  void begin_bare(Env& env, Charter charter);
+  void begin_generation(Env& env, const Membership& members, bool senders_proven);
   [[nodiscard]] std::string no_such_protocol() const;
 
   static constexpr TimerId model_timer{(3ULL << 62U) + 2};
@@ -219,6 +223,7 @@ class Replica : private Runner::Listener {
   Guard guard_;
   Backlog backlog_;
   std::unique_ptr<Certifier> certifier_;
+  std::unique_ptr<Clerk> clerk_;
 
   std::string fault_;                         // why it can not begin
   bool apply_due_ = false;                    // not all that is committed is applied: a timer runs

@@ -15,7 +15,6 @@ namespace {
 
 constexpr std::string_view departed_key = "departed";
 constexpr std::string_view generation_row = "generation";
-constexpr std::string_view council_row = "council";
 constexpr std::size_t most_ranges = 4096;    // of the session of a member that may lie
 constexpr std::size_t most_departed = 1024;  // the oldest are forgotten
 constexpr std::string_view session_prefix = "session/";
@@ -87,7 +86,7 @@ void State::load() {
   sessions_ = read_sessions(*live_);
   generation_ = read_generation(*live_);
   std::string council;
-  council_saved_ = live_->get(storage::Table::system, council_row, council);
+  council_saved_ = live_->get(storage::Table::system, council_key, council);
   council_ = codec::decode<Council>(Bytes::adopt(std::move(council))).value_or(Council{});
   at_checkpoint_ = false;
   successor_ = {};
@@ -295,7 +294,7 @@ CommandBatch State::open_signed(const Entry& entry) {
 
 void State::save_council() {
   council_saved_ = true;
-  txn_->put(storage::Table::system, council_row, codec::encode(council_));
+  txn_->put(storage::Table::system, council_key, codec::encode(council_));
 }
 
 bool State::may_succeed(const std::vector<Member>& members) const {
@@ -317,17 +316,21 @@ Bytes State::succeed(const Command& command, NodeId successor) {
   if (asked && reached_.membership.members.empty()) apply_membership(asked->known);
   bool counts = asked && asked->ends == generation_.number && !asked->to.empty() &&
                 !reached_.membership.joint() && reached_.membership.departing.empty();
-  if (counts && is_signed(waiting_.front())) {
+  const bool among_liars = is_signed(waiting_.front());
+  if (counts && among_liars) {
     counts = (asked->members.empty() || may_succeed(asked->members)) &&
              council_.carries(command.id.origin, command.body.view(), reached_.membership);
     if (counts)
-      council_.adjourn(asked->members.empty() ? reached_.membership : Membership{asked->members, {}, {}});
+      council_.adjourn(asked->members.empty() ? reached_.membership
+                                              : Membership{members_named(*asked), {}, {}});
     save_council();
   } else if (counts && !asked->members.empty()) {
     counts = same_members(asked->members, reached_.membership.members);
   }
   if (counts) {
-    if (!asked->members.empty()) apply_membership({asked->members, {}, {}});
+    // An honest voter has checked the learners of a motion that is carried.
+    if (!asked->members.empty())
+      apply_membership({among_liars ? members_named(*asked) : asked->members, {}, {}});
     if (asked->departed && !is_signed(waiting_.front())) {
       departed_.nodes = *asked->departed;
       save_departed();

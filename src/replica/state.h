@@ -177,5 +177,7 @@ class State {
 inline constexpr std::string_view applied_key = "applied";
 // Marks a staged state as whole, and holds its Receipt. Never streamed, written last.
 inline constexpr std::string_view complete_key = "complete";
+// Marks a state that is known to be wrong. The next start takes it for lost.
+inline constexpr std::string_view condemned_key = "condemned";
 
 }  // namespace quorate::replica

@@ -27,7 +27,7 @@ void Replica::change_protocol(Env& env, const std::string& protocol, GenerationD
       return done(std::unexpected(Failure::change_pending));
     succession.departed = common_.state.departed();
     succession.members = common_.membership.members;  // with the same contexts at all (bft/contexts.h)
-    if (!common_.state.may_succeed(succession.members)) return done(std::unexpected(Failure::invalid));
+    if (!guard_.motions().allows(succession.members)) return done(std::unexpected(Failure::invalid));
   }
   auto told = [protocol, done = std::move(done)](Outcome<Bytes> outcome) mutable {
     if (!outcome) return done(std::unexpected(outcome.error()));
@@ -58,10 +58,26 @@ void Replica::generation_over(Env& env) {
   const bool senders_proven = byzantine();
   forget_protocol(env);
   runner_.replace(common_.lineage.begin(state.generation(), begins, durable, std::move(rest), first));
+  begin_generation(env, begins.membership, senders_proven);
+}
+
+// The others may need this node's vote to come to a state that f + 1 of them can offer.
+void Replica::begin_bare(Env& env, Charter charter) {
+  if (common_.halted) return;
+  common_.state.drop_waiting();
+  common_.committed = applied();
+  if (std::exchange(apply_due_, false)) common_.host.cancel_timer(apply_timer);
+  forget_protocol(env);
+  runner_.replace(common_.lineage.begin_bare(std::move(charter.generation), charter.members));
+  common_.host.inform("this node votes in the next generation while it waits for a state");
+  begin_generation(env, charter.members, true);
+}
+
+void Replica::begin_generation(Env& env, const Membership& members, bool senders_proven) {
   if (runner_.protocol() == nullptr) return common_.halt(no_such_protocol());
   const Generation& now = common_.lineage.now();
   common_.host.generation_changed(now);
-  for (const auto& member : begins.membership.members) {
+  for (const auto& member : members.members) {
     if (member.id != common_.config.self) common_.send(member.id, GenerationBegun{now.number});
   }
   guard_.begin(env);

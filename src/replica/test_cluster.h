@@ -10,6 +10,7 @@
 #include "replica/scripted.h"
 #include "storage/memory_disk.h"
 #include "storage/wal.h"
+#include "storage/wal_salvage.h"
 
 namespace quorate::replica::testing {
 
@@ -32,9 +33,18 @@ class Machine final : public Host {
     inbox.clear();
     staged_.reset();
     flushing_.reset();
+    jobs_.clear();
+  }
+  void begin_log_anew(std::vector<Write> writes) {  // while it is down
+    ASSERT_TRUE(storage::Wal::begin_anew(disk_, log_config(), storage::wal::abandon(disk_).value(),
+                                         {{keyspace, std::move(writes)}}));
+  }
+  [[nodiscard]] storage::EngineHome& home() { return home_; }
+  [[nodiscard]] storage::WalConfig log_config() const {
+    return {.segment_bytes = 1U << 20U, .cluster = ClusterId(1), .node = id_};
   }
   [[nodiscard]] auto open_log() {  // while it is down
-    return storage::Wal::open(disk_, {.segment_bytes = 1U << 20U, .cluster = ClusterId(1), .node = id_});
+    return storage::Wal::open(disk_, log_config());
   }
   void pass(Instant now);
   void pump() { replica->pump(env); }
@@ -56,10 +66,23 @@ class Machine final : public Host {
   void warn(const std::string& what) override { warnings.push_back(what); }
   void leader_changed(NodeId, Epoch) override {}
   void membership_changed(const Membership&) override {}
+  bool work(std::move_only_function<void()> job, std::move_only_function<void(Env&)> done) override {
+    works = true;
+    job();
+    works = false;
+    jobs_.push_back(std::move(done));
+    return true;
+  }
+  [[nodiscard]] std::expected<void, std::string> all_able(const std::string& ability) const override {
+    if (ability == lacked_ability) return std::unexpected("a member lacks " + ability);
+    return {};
+  }
 
   std::deque<std::pair<NodeId, Bytes>> inbox;
   std::unique_ptr<Replica> replica;
   bool judged = true;  // false for a traitor, or a member that was removed
+  bool works = false;  // as on another thread
+  std::string lacked_ability;
   std::string halted;
   std::vector<std::string> warnings;
   std::uint64_t flush_after = 100'000;
@@ -79,6 +102,7 @@ class Machine final : public Host {
   std::map<TimerId, Instant> timers_;
   std::optional<Ticket> staged_;
   std::optional<std::pair<Index, storage::Engine::FlushJob>> flushing_;
+  std::vector<std::move_only_function<void(Env&)>> jobs_;  // what follows them
   std::uint64_t incarnation_ = 0;
 };
 
@@ -204,6 +228,7 @@ inline void Machine::pass(Instant now) {
     ASSERT_TRUE(flush->second());
     replica->flushed(env, flush->first);
   }
+  for (auto& done : std::exchange(jobs_, {})) done(env);
   for (auto& [from, frame] : std::exchange(inbox, {})) replica->receive(env, from, frame);
   for (;;) {
     const auto due = std::ranges::find_if(timers_, [&](const auto& timer) { return timer.second <= now; });

@@ -24,11 +24,12 @@ class Node:
         self.data = os.path.join(folder, f'n{number}')
         self.process: subprocess.Popen[bytes] | None = None
 
-    def start(self, members: list['Node'], protocol: str, *, lies: bool = False, join: bool = False) -> None:
+    def start(self, members: list['Node'], protocol: str, *, lies: bool = False, join: bool = False,
+              settings: str = '') -> None:
         peers = ', '.join(f'"{m.id}={m.peer}"' for m in members)
         with open(self.data + '.toml', 'w', encoding='utf-8') as file:
             file.write(f'[node]\nid = {self.id}\ndata = "{self.data}"\npeers = [{peers}]\njoin = {str(join).lower()}\n'
-                       f'[[keyspace]]\nname = "default"\nprotocol = "{protocol}"\nlisten = "{self.client}"\n')
+                       f'[[keyspace]]\nname = "default"\nprotocol = "{protocol}"\nlisten = "{self.client}"\n{settings}')
         with open(self.data + '.log', 'ab') as log:
             self.process = subprocess.Popen([TRAITOR if lies else QUORATE, 'serve', '--config', self.data + '.toml'],
                                             stdout=log, stderr=log, env={**os.environ, 'QUORATE_TRAITORS': str(self.id)})

@@ -73,13 +73,9 @@ class Adapter final : public replicated_log::Protocol {
 
 std::unique_ptr<replicated_log::Protocol> adapt(const byzantine_log::Factory& make,
                                                 const replicated_log::Settings& settings,
-                                                const Signing& signing, Recovered recovered) {
+                                                const Signing& signing, Recovered recovered, Part part) {
   const SnapshotMeta state = recovered.snapshot.value_or(SnapshotMeta{{}, {}, settings.initial, {}});
-  if (state.membership.voters().size() != state.membership.members.size()) {
-    return std::make_unique<Adapter>(
-        nullptr,
-        replicated_log::Halt{"a Byzantine protocol has no learners or observers: let all members vote"});
-  }
+  if (signing.foresight != nullptr) *signing.foresight = nullptr;  // it was the last protocol's
   byzantine_log::Settings its;
   static_cast<replicated_log::Settings&>(its) = settings;
   its.first_leader = {};  // a late node does not know it, and all must begin in the same view
@@ -88,9 +84,11 @@ std::unique_ptr<replicated_log::Protocol> adapt(const byzantine_log::Factory& ma
   its.domain = signing.domain;
   its.valid = names_its_signer;
   its.host_fetches_states = true;
-  return std::make_unique<Adapter>(
-      state.membership.votes(settings.self) ? make(its, std::move(recovered)) : nullptr,
-      replicated_log::MembershipChanged{state.membership, state.index, true});
+  its.bare = part == Part::bare;
+  its.foresight = signing.foresight;
+  const bool runs = part != Part::none && state.membership.find(settings.self) != nullptr;
+  return std::make_unique<Adapter>(runs ? make(its, std::move(recovered)) : nullptr,
+                                   replicated_log::MembershipChanged{state.membership, state.index, true});
 }
 
 }  // namespace quorate::replica

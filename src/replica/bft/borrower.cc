@@ -40,6 +40,7 @@ void Borrower::ask(NodeId voter) {
   if (!asked_) return;
   AskOffer frame = *asked_;
   frame.send = source_ && source_->node == voter && source_->next == 0;
+  frame.charter = !source_ && attempts_ > common_.config.attempts_before_voting;
   common_.send(voter, frame);
 }
 
@@ -48,7 +49,25 @@ void Borrower::stop() {
   asked_.reset();
   attempts_ = time_outs_ = 0;
   offers_.clear();
+  charters_.clear();
   failed_in_.clear();
+}
+
+void Borrower::on_frame(NodeId from, Charter frame) {
+  if (asked_ && frame.generation.number > common_.lineage.now().number)
+    charters_.insert_or_assign(from, std::move(frame));
+}
+
+std::optional<Charter> Borrower::charter() const {
+  if (source_) return std::nullopt;
+  for (const auto& each : charters_) {
+    const bool vouched = common_.one_honest([&](NodeId voter) {
+      const auto its = charters_.find(voter);
+      return its != charters_.end() && its->second == each.second;
+    });
+    if (vouched) return each.second;
+  }
+  return std::nullopt;
 }
 
 void Borrower::on_frame(const Env& env, NodeId from, Offer frame) {

@@ -1,6 +1,9 @@
 // Fetches a state from members that may lie. It asks all voters for a fingerprint, waits for f + 1 equal
 // ones, takes the rows from one of these voters, and checks them. An attempt that times out gives the next
 // one twice the time.
+//
+// The voters may stand still at different states, because they wait for this node's vote. So it also asks for
+// the Charter of their generation. With that it can vote, and they come to one state.
 #pragma once
 
 #include <map>
@@ -19,6 +22,8 @@ class Borrower {
   void seek(const Env& env, Index least);  // again and again, while a state of at least that index is needed
   void stop();
   void on_frame(const Env& env, NodeId from, Offer frame);
+  void on_frame(NodeId from, Charter frame);
+  [[nodiscard]] std::optional<Charter> charter() const;  // that f + 1 have told, while no state is coming
   // Tells of the state once it is whole, checked and staged.
   std::optional<SnapshotMeta> on_frame(const Env& env, NodeId from, SnapshotChunk frame);
 
@@ -44,6 +49,7 @@ class Borrower {
   unsigned attempts_ = 0;
   unsigned time_outs_ = 0;  // of attempts
   std::map<NodeId, Offer> offers_;
+  std::map<NodeId, Charter> charters_;
   std::map<NodeId, unsigned> failed_in_;  // the last attempt in which a source failed
   std::optional<Source> source_;
 };

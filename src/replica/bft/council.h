@@ -44,6 +44,17 @@ inline constexpr std::size_t longest_signed_entry = 10U << 20U;
 inline constexpr EntryKind signed_entry{0x40};
 inline constexpr EntryKind signed_checkpoint{0x41};  // all replicas keep their state behind this one
 
+// Abilities of a replica (Replica::abilities) that release 0.2 lacks.
+inline constexpr const char* learners_ability = "learners under Byzantine protocols";
+inline constexpr const char* resting_ability = "resting clocks";
+
+// A round of a resting clock counts up to this. A voter asks for such a clock by one special reading: release
+// 0.2 counts it like any other, and never tells one so short.
+inline constexpr Duration longest_rest = 60s;
+inline constexpr Duration wish_to_rest = 200ms + 1ns;
+
+inline constexpr std::string_view council_key = "council";  // its row, in the replica's own table
+
 struct Council {
   using Votes = std::map<std::uint64_t, std::string>;  // each voter's latest
 
@@ -54,6 +65,7 @@ struct Council {
   std::map<std::uint64_t, Votes> keys_seen;    // by member, until its key is final
   Votes motions;
 
+  [[nodiscard]] bool may_rest() const;  // for good, once f + 1 voters have wished it
   void hear(NodeId voter, const Report& report, const Membership& membership);
   // True once f + 1 voters want the same: one of them is honest.
   [[nodiscard]] bool carries(NodeId voter, std::string_view motion, const Membership& membership);

@@ -3,9 +3,25 @@
 #include <algorithm>
 #include <utility>
 
-#include "models/log_time.h"
+#include "replica/bft/clock.h"
+#include "replica/bft/renewal.h"
 
 namespace quorate::replica {
+
+Guard::Guard(Common& common, Runner& runner, Flushes& flushes, Commands& commands, Reads& reads,
+             Snapshots& snapshots)
+    : common_(common),
+      runner_(runner),
+      flushes_(flushes),
+      commands_(commands),
+      standings_(common),
+      lender_(common, snapshots),
+      borrower_(common, snapshots.receiver()),
+      motions_(common, commands, standings_),
+      clock_(std::make_unique<Clock>(common, commands)),
+      renewal_(std::make_unique<Renewal>(common, reads, motions_)) {}
+
+Guard::~Guard() = default;
 
 void Guard::begin(const Env& env) {
   common_.wary = common_.lineage.byzantine();
@@ -14,14 +30,25 @@ void Guard::begin(const Env& env) {
   behind_ = 0;
   end_told_ = false;
   borrower_.stop();
+  shows_kind_ = {};
   lender_.drop_checkpoint();
+  const bool repairing = common_.lineage.byzantine() && common_.lineage.forgetful();
+  if (repairing) common_.rejoining = true;
+  if (std::exchange(repairing_, repairing) != repairing) {
+    common_.host.warn(repairing
+                          ? "this node has lost its votes. It takes no part until the other members have "
+                            "begun a new generation for it, and it has their state"
+                          : "this node is repaired, and takes part again");
+  }
+  if (common_.lineage.forgetful()) common_.host.set_timer(watch_timer, env.now);
   if (!common_.lineage.byzantine()) return;
   // The others may come to stand at different states while they wait for a member that missed the last end.
   // This one they have in common.
   const Index begins = common_.lineage.begins();
+  if (common_.state.applied().index >= begins) shows_kind_ = begins;
   if (!begins.none() && common_.state.applied().index == begins) lender_.keep_checkpoint();
   common_.host.set_timer(watch_timer, env.now);
-  begin_round(env);
+  clock_->begin_round(env);
 }
 
 bool Guard::admits(NodeId from, const Frame& frame) const {
@@ -32,7 +59,10 @@ bool Guard::admits(NodeId from, const Frame& frame) const {
   if (std::holds_alternative<Standing>(frame) || std::holds_alternative<AskOffer>(frame) ||
       std::holds_alternative<AskRest>(frame) || std::holds_alternative<SnapshotAck>(frame))
     return true;
-  if (std::holds_alternative<AskSignature>(frame) || std::holds_alternative<SignatureTold>(frame))
+  if (std::holds_alternative<AskSignature>(frame) || std::holds_alternative<AskRenewal>(frame))
+    return common_.membership.find(from) != nullptr;
+  if (std::holds_alternative<SignatureTold>(frame) || std::holds_alternative<Charter>(frame) ||
+      std::holds_alternative<Present>(frame))
     return common_.counts(from);
   const auto* chunk = std::get_if<SnapshotChunk>(&frame);
   if (common_.wary) return (chunk != nullptr || std::holds_alternative<Offer>(frame)) && common_.counts(from);
@@ -41,15 +71,45 @@ bool Guard::admits(NodeId from, const Frame& frame) const {
 }
 
 void Guard::on_frame(const Env& env, NodeId from, const Standing& frame) {
-  if (common_.lineage.byzantine() && common_.counts(from)) standings_.hear(env.now, from, frame);
-  if (frame.runs < common_.lineage.now().number) standings_.tell(from);
+  const bool member = common_.counts(from) || common_.membership.find(from) != nullptr;
+  if (common_.lineage.byzantine() && member) standings_.hear(env.now, from, frame);
+  if (frame.runs < standings_.runs()) standings_.tell(from);
+}
+
+std::optional<Charter> Guard::charter() const {
+  auto charter = borrower_.charter();
+  if (!charter || !common_.wary || common_.generation_is_over() || !common_.state.settled())
+    return std::nullopt;
+  const Lineage& lineage = common_.lineage;
+  const bool may_vote =
+      !lineage.forgetful() || (lineage.present() && charter->generation.number > *lineage.present());
+  return may_vote && charter->members.votes(common_.config.self) ? charter : std::nullopt;
+}
+
+void Guard::condemn_state(const std::string& why) {
+  common_.host.await_flush();
+  storage::Engine& engine = common_.state.engine();
+  engine.put(storage::Table::system, condemned_key, Bytes::copy(why));
+  common_.halt(why + (engine.flush() ? ": start this node again, and it repairs itself"
+                                     : ": move the state's directory away, and start this node again"));
 }
 
 bool Guard::timer(const Env& env, TimerId id) {
   if (id == Lender::timer) lender_.work(env);
+  if (id == watch_timer && common_.lineage.forgetful()) {
+    common_.host.set_timer(watch_timer, env.now + common_.config.periodic_interval);
+    renewal_->ask();
+  }
   if (id == watch_timer && common_.lineage.byzantine()) watch(env);
-  if (id == clock_timer && common_.lineage.byzantine()) read_clock(env);
-  return id == Lender::timer || id == watch_timer || id == clock_timer;
+  if (id == Clock::timer && common_.lineage.byzantine()) clock_->read(env);
+  return id == Lender::timer || id == watch_timer || id == Clock::timer;
+}
+
+// A forgetful node has no use for the state of a generation in which it can not vote.
+bool Guard::missed_an_end() const {
+  const Lineage& lineage = common_.lineage;
+  if (!lineage.forgetful()) return standings_.ended();
+  return lineage.present() && standings_.ended(std::max(*lineage.present(), lineage.now().number));
 }
 
 void Guard::watch(const Env& env) {
@@ -59,7 +119,7 @@ void Guard::watch(const Env& env) {
   report_keys();
   common_.wary = !standings_.trust_is_back();
   // The last commits of a generation are usually on their way when its end is heard of.
-  behind_ = standings_.ended() ? behind_ + 1 : 0;
+  behind_ = missed_an_end() ? behind_ + 1 : 0;
   const bool lacks = behind_ > 2 || lacked_ > common_.committed;
   if (!lacks || !common_.wary || common_.generation_is_over()) return borrower_.stop();
   borrower_.seek(env, std::max(lacked_, common_.committed.next()));
@@ -68,6 +128,7 @@ void Guard::watch(const Env& env) {
 void Guard::report_keys() {
   const Council& council = common_.state.council();
   for (const auto& [node, key] : council.keys) common_.host.key_agreed(NodeId(node), key);
+  if (!common_.membership.votes(common_.config.self)) return;
   if (keys_reported_at_ > common_.committed) return;  // the last report is under way
   for (const Member& member : common_.membership.members) {
     const auto seen = council.keys_seen.find(member.id.value);
@@ -80,34 +141,15 @@ void Guard::report_keys() {
   }
 }
 
-void Guard::begin_round(const Env& env) {
-  round_ = common_.state.council().round;
-  round_began_ = env.now;
-  common_.host.set_timer(clock_timer, env.now + common_.config.periodic_interval);
-}
-
-// Every voter asks its model, not the leader alone. The model is told the council's time with each command.
-void Guard::read_clock(const Env& env) {
-  const Config& config = common_.config;
-  common_.host.set_timer(clock_timer, env.now + config.periodic_interval);
-  if (reading_) return;
-  // A round costs each member several syncs. While nothing is due, it lasts as long as a round can count.
-  const Duration elapsed = env.now - round_began_;
-  if (elapsed + config.periodic_interval <= common_.state.model().may_rest() &&
-      elapsed + config.periodic_interval / 2 < models::longest_tick)
-    return;
-  auto command =
-      common_.state.model().periodic({config.self, config.incarnation, env.now.time_since_epoch()});
-  if (!command) return;
-  reading_ = true;
-  commands_.report().reading = Reading{round_, elapsed};
-  commands_.propose(env, std::move(*command), [this](const Outcome<Bytes>&) { reading_ = false; }, 0);
-}
-
 void Guard::applied(const Env& env) {
   if (!common_.lineage.byzantine()) return;
   State& state = common_.state;
-  if (state.council().round != round_) begin_round(env);
+  clock_->applied(env);
+  const Council& council = state.council();
+  const Index begins = common_.lineage.begins();
+  if (!begins.none() && state.applied().index >= begins) shows_kind_ = begins;
+  if (shows_kind_.none() && (council.round != 0 || !council.keys.empty()))
+    shows_kind_ = state.applied().index;
   const bool checkpoint = state.take_checkpoint();
   // The last checkpoint stays kept: members that have not reached the end may have no other state in common.
   if (!checkpoint || common_.generation_is_over()) return;
@@ -120,7 +162,7 @@ void Guard::pump(Env& env) {
   motions_.pump(env);
   if (!common_.lineage.byzantine()) return;
   const Index applied = common_.state.applied().index;
-  Index to_flush = checkpoints_.empty() ? Index() : checkpoints_.back().index;
+  Index to_flush = checkpoints_.empty() ? shows_kind_ : checkpoints_.back().index;
   if (lacked_ <= applied) to_flush = std::max(to_flush, lacked_);
   if (common_.generation_is_over()) {
     to_flush = applied;

@@ -1,148 +1,16 @@
 // Whole replicas under Byzantine protocols. Node 1 leads first, and is the traitor where there is one.
 // QUORATE_SEEDS=N makes more of the random runs.
+#include <climits>
 #include <cstdlib>
 
-#include "registry/registry.h"
-#include "registry/standalone.h"
-#include "replica/test_cluster.h"
+#include "replica/bft/test_keyspace.h"
 
 namespace quorate::replica::testing {
 namespace {
 
-namespace bl = byzantine_log;
 using ::testing::Contains;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
-
-class CheapKeys final : public Keyring {
- public:
-  explicit CheapKeys(NodeId self) : self_(self) {}
-  [[nodiscard]] std::vector<NodeId> held() const override { return {self_}; }
-  [[nodiscard]] Bytes sign(NodeId as, std::string_view text) const override {
-    return as == self_ ? mark(as, text) : Bytes();
-  }
-  [[nodiscard]] bool verify(NodeId by, std::string_view text, const Bytes& signature) const override {
-    return signature == mark(by, text);
-  }
-
- private:
-  static Bytes mark(NodeId by, std::string_view text) {
-    return Bytes::adopt(std::to_string(std::hash<std::string_view>()(text) + by.value));
-  }
-  NodeId self_;
-};
-
-// Words in a row, and the time that it was told last.
-class Diary final : public models::Model {
- public:
-  void open(storage::Engine& state) override { engine_ = &state; }
-  Bytes apply(const Bytes& command, storage::Transaction& txn) override {
-    if (!command.empty()) txn.put(storage::Table(1), "text", digest().str() + command.str());
-    return {};
-  }
-  std::optional<Bytes> begin_at(const models::Place& place, const Bytes& command, storage::Transaction& txn,
-                                models::Pace& pace) override {
-    time = place.agreed_time.value_or(time);
-    return begin(command, txn, pace);
-  }
-  void committed(Index /*index*/) override {}
-  std::optional<Bytes> periodic(const models::ClockReading& /*now*/) override { return Bytes(); }
-  Bytes query(const Bytes& /*request*/) override { return digest(); }
-  [[nodiscard]] Bytes digest() const override {
-    std::string text;
-    (void)engine_->get(storage::Table(1), "text", text);
-    return Bytes::adopt(std::move(text));
-  }
-  [[nodiscard]] Duration may_rest() const override { return due - time; }
-
-  Duration time{};
-  Duration due{};
-
- private:
-  storage::Engine* engine_ = nullptr;
-};
-
-struct Keyspace : Replicas {
-  explicit Keyspace(const std::string& protocol, bool liar = false, std::uint64_t its_seed = 0)
-      : Replicas(
-            4, [protocol, liar](Config& config) { set_up(config, protocol, liar); }, std::make_unique<Diary>,
-            its_seed) {
-    steps_a_command = 7;
-  }
-
-  static void set_up(Config& config, const std::string& protocol, bool liar) {
-    config.protocol = protocol;
-    config.snapshot_chunk_bytes = 64;
-    config.settings.keep_entries = 16;
-    config.signing = {std::make_shared<CheapKeys>(config.self), Bytes::literal("test"), {}};
-    for (auto& member : config.settings.initial.members)
-      member.context = Bytes::adopt("as node " + to_string(config.self) + " reaches it");
-    if (!config.settings.initial.votes(config.self))
-      config.signing.sponsors = std::exchange(config.settings.initial, {}).voters();
-    for (Descriptor each : registry::served()) {
-      if (each.make_byzantine) {
-        each.make_byzantine = [each, liar](bl::Settings settings, Recovered recovered) {
-          settings.options["state_interval"] = "32";
-          if (settings.self == NodeId(1)) settings.valid = nullptr;
-          const bool lies = liar && settings.self == NodeId(1) && !recovered.snapshot;
-          const auto& traitor = std::get<bl::Factory>(registry::find_standalone(each.name)->make_traitor);
-          return (lies ? traitor : each.make_byzantine)(settings, std::move(recovered));
-        };
-      }
-      config.protocols.push_back(std::move(each));
-    }
-  }
-
-  Replica& at(std::size_t i) { return *(*this)[i].replica; }
-  void toggle(std::size_t asked, std::uint64_t id) {  // adds that member, or removes it
-    const auto base = at(asked).status().membership.members;
-    auto members = base;
-    if (std::erase_if(members, [&](const auto& member) { return member.id.value == id; }) == 0)
-      members.push_back({NodeId(id), Role::voter, Bytes::literal("there")});
-    at(asked).reconfigure((*this)[asked].env, members,
-                          [this](const Outcome<Bytes>& outcome) {
-                            changes.emplace_back(outcome ? "done" : to_string(outcome.error()));
-                          },
-                          base);
-  }
-  void traitor_signs(const SignedEntry& entry) {
-    at(0).protocol().step((*this)[0].env, Ask<rl::Request>{rl::Propose{1U << 30U, {codec::encode(entry)}}});
-  }
-  void traitor_says(const Frame& frame) {
-    for (std::uint64_t to = 2; to <= size(); ++to) deliver(NodeId(1), NodeId(to), codec::encode(frame));
-  }
-  // All that a trusting replica would believe.
-  void traitor_tries_everything() {
-    const auto status = at(0).status();
-    const std::uint64_t now = status.generation.number;
-    const Command forged{{NodeId(2), 1000, 1}, 0, Bytes::literal("forged forged ")};
-    const Bytes batch = codec::encode(CommandBatch{{forged}});
-    traitor_signs({NodeId(1), {}, batch});
-    traitor_signs({NodeId(2), {}, batch});
-    traitor_says(Forward{{forged}});
-    traitor_says(Standing{now + 1, now + 1, false});
-    traitor_says(GenerationBegun{now + 1});
-    traitor_says(Rest{now, {{Epoch(1), status.committed.next(), EntryKind::payload, batch}}, true});
-    const AppliedPoint far{status.committed + 1000, Epoch(1), status.membership};
-    traitor_says(SnapshotChunk{1,
-                               {},
-                               {far.index, far.epoch, {}, {}},
-                               0,
-                               {{0, Bytes::copy(applied_key), codec::encode(far)}},
-                               true,
-                               0,
-                               now + 1});
-  }
-  static void forge_rows(Bytes& bytes) {
-    auto frame = codec::decode<Frame>(bytes).value();
-    auto* chunk = std::get_if<SnapshotChunk>(&frame);
-    if (chunk == nullptr) return;
-    for (auto& row : chunk->rows) {
-      if (row.table == 1) row.value = Bytes::adopt("X" + row.value.str().substr(1));
-    }
-    bytes = codec::encode(frame);
-  }
-};
 
 struct AmongLiars : ::testing::TestWithParam<std::string> {};
 INSTANTIATE_TEST_SUITE_P(Both, AmongLiars, ::testing::Values("pbft", "hotstuff"),
@@ -222,6 +90,9 @@ TEST_P(AmongLiars, AStateThatOneMemberOffersIsNotTakenAndStopsThatMember) {
   cluster.at(0).engine().put(storage::Table(1), "text", Bytes::literal("damaged"));
   cluster.pass(3s);
   EXPECT_THAT(cluster[0].halted, HasSubstr("differs from that of most members"));
+  cluster[0].crash();
+  const auto state = Replica::recover_state(cluster[0].home(), {});
+  EXPECT_TRUE(!state && state.error().lost) << "the next start must not go on with it";
 }
 
 TEST_P(AmongLiars, TimeIsThatOfHonestClocks) {
@@ -337,6 +208,7 @@ TEST_P(AmongLiars, AMemberThatMissedAnEndGetsAStateFromOthersThatWaitForIt) {
     cluster.pass(20ms, false);
     cluster[0].crash();
     cluster.passes = nullptr;
+    cluster.also([](Config& config) { config.attempts_before_voting = UINT_MAX; });
     cluster.restart(3);
     cluster.pass(5s, false);
     EXPECT_EQ(cluster.at(3).generation().number, 1U) << delay.count();
@@ -456,6 +328,10 @@ TEST_P(AmongLiars, RandomRunsWithATraitorCrashesLossesAndChanges) {
     Rng rng(seed);
     Keyspace cluster(GetParam(), rng.chance(0.5), seed);
     cluster[0].judged = false;
+    cluster.also([seed](Config& config) {
+      config.checks_in_a_turn = seed % 2 * 4;
+      config.attempts_before_voting = seed % 3;
+    });
     double loss = 0;
     cluster.passes = [&](NodeId from, NodeId, Bytes& frame) {
       if (from == NodeId(1)) Keyspace::forge_rows(frame);

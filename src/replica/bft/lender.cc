@@ -15,6 +15,10 @@ constexpr Duration loan_unasked = 3s;
 void Lender::on_frame(const Env& env, NodeId from, const AskOffer& frame) {
   const State& state = common_.state;
   if (common_.membership.find(from) == nullptr && !state.removed(from)) return;
+  // Not while it is in the generation before: others may need the asker's vote to end that.
+  if (frame.charter && common_.lineage.byzantine() &&
+      state.generation().number == common_.lineage.now().number)
+    common_.send(from, Charter{state.generation(), state.applied().membership});
   if (const auto known = loans_.find(from); known != loans_.end()) {
     Loan& loan = known->second;
     if (loan.attempt == frame.attempt) {

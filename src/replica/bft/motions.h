@@ -17,6 +17,9 @@ class Motions {
 
   void change_protocol(const Env& env, const std::string& protocol, GenerationDone done);
   void reconfigure(const Env& env, std::vector<Member> members, std::vector<Member> base, Done done);
+  void renew(const Env& env);  // votes for a generation with the same protocol and members
+  // Whether a Byzantine generation may begin with these, which are sorted.
+  [[nodiscard]] bool allows(const std::vector<Member>& members) const;
   void pump(const Env& env);
   void close();
 
@@ -26,6 +29,7 @@ class Motions {
     Instant deadline;
     GenerationDone done;
   };
+  [[nodiscard]] Succession motion_for(std::vector<Member> members) const;
   void vote(const Env& env, Succession motion, GenerationDone done);
   [[nodiscard]] bool enough_answer(const std::vector<Member>& members) const;
 

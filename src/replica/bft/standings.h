@@ -1,6 +1,8 @@
 // Which generation each member says it is in, and what follows from that where members may lie.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <map>
 
 #include "quorum/quorum.h"
@@ -13,23 +15,33 @@ class Standings {
   explicit Standings(Common& common) : common_(common) {}
 
   void tell(NodeId to) {
-    common_.send(to, Standing{now(), common_.state.generation().number, common_.lineage.byzantine()});
+    const State& state = common_.state;
+    common_.send(
+        to, Standing{runs(), state.generation().number, common_.lineage.byzantine(), state.applied().index});
   }
+  // A node that lacks the state of its generation can take nobody along, and does not count as gone on.
+  [[nodiscard]] std::uint64_t runs() const { return std::min(now(), common_.state.generation().number); }
   void tell_all() {
     for (const NodeId to : common_.counting()) {
       if (to != common_.config.self) tell(to);
     }
   }
-  void hear(Instant at, NodeId from, const Standing& standing) { told_[from] = {standing, at}; }
-  void expire(Instant at) {
+  void hear(Instant at, NodeId from, const Standing& standing) {
+    told_[from] = {standing, at, standing.runs >= now() && standing.applied >= earlier_[0]};
+  }
+  void expire(Instant at) {  // at each look
+    earlier_ = {earlier_[1], common_.state.applied().index};
     std::erase_if(told_,
                   [&](const auto& told) { return at - told.second.at > 2 * common_.config.answer_timeout; });
   }
 
   [[nodiscard]] bool answers(NodeId node) const { return told_.contains(node); }
+  // It has applied what this node had two looks before.
+  [[nodiscard]] bool keeps_up(NodeId node) const { return answers(node) && told_.at(node).keeps_up; }
   // This node's generation has ended at an honest member.
-  [[nodiscard]] bool ended() const {
-    return common_.one_honest([this](NodeId voter) { return of(voter).reached > now(); });
+  [[nodiscard]] bool ended() const { return ended(now()); }
+  [[nodiscard]] bool ended(std::uint64_t generation) const {
+    return common_.one_honest([&](NodeId voter) { return of(voter).reached > generation; });
   }
   // The keyspace runs a protocol by now whose members trust each other.
   [[nodiscard]] bool trust_is_back() const {
@@ -53,6 +65,7 @@ class Standings {
   struct Told {
     Standing standing;
     Instant at;
+    bool keeps_up = false;
   };
   [[nodiscard]] std::uint64_t now() const { return common_.lineage.now().number; }
   [[nodiscard]] Standing of(NodeId voter) const {
@@ -62,6 +75,7 @@ class Standings {
 
   Common& common_;
   std::map<NodeId, Told> told_;
+  std::array<Index, 2> earlier_;  // applied here at the last looks
 };
 
 }  // namespace quorate::replica

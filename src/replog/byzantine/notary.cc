@@ -71,8 +71,15 @@ Bytes Notary::sign(Purpose purpose, const Digest& what) const {
   return signature;
 }
 bool Notary::signed_by(NodeId node, Purpose purpose, const Digest& what, const Bytes& signature) const {
-  if (!knows(node) || signature.empty()) return false;
+  return knows(node) && verify(node, purpose, what, signature);
+}
+bool Notary::verify(NodeId node, Purpose purpose, const Digest& what, const Bytes& signature) const {
+  if (signature.empty()) return false;
   if (signature == cached(node, purpose, what)) return true;
+  if (claims_ != nullptr) {
+    claims_->push_back({node, statement(purpose, what), signature});
+    return true;
+  }
   if (!keys_->verify(node, statement(purpose, what).view(), signature)) return false;
   cache(node, purpose, what, signature);
   return true;
@@ -92,7 +99,7 @@ void Notary::sign(Request& request) const {
 Bytes Notary::sign_state(const Digest& foundation) const { return sign(Purpose::state, foundation); }
 
 bool Notary::genuine(const Request& request) const {
-  return signed_by(request.id.client, Purpose::request, digest_unsigned(request), request.signature);
+  return verify(request.id.client, Purpose::request, digest_unsigned(request), request.signature);
 }
 bool Notary::genuine(NodeId node, const Testimony& testimony) const {
   return signed_by(node, Purpose::state, testimony.foundation, testimony.signature);

@@ -9,6 +9,7 @@
 #include <memory>
 #include <vector>
 
+#include "core/byzantine_log.h"
 #include "core/codec.h"
 #include "core/keyring.h"
 #include "replog/byzantine/messages.h"
@@ -38,9 +39,19 @@ class Notary {
   void sign(Request& request) const;
   [[nodiscard]] Bytes sign_state(const Digest& foundation) const;
 
-  [[nodiscard]] bool genuine(const Request& request) const;
+  [[nodiscard]] bool genuine(const Request& request) const;  // its client may be a learner
   [[nodiscard]] bool genuine(NodeId node, const Testimony& testimony) const;
   [[nodiscard]] bool proves(const Founded& founded) const;
+
+  // The signatures that `look` asks about. They all pass unchecked, so `look` must change nothing.
+  template <class Look>
+  [[nodiscard]] std::vector<byzantine_log::Claim> claims_of(const Look& look) const {
+    std::vector<byzantine_log::Claim> claims;
+    claims_ = &claims;
+    look();
+    claims_ = nullptr;
+    return claims;
+  }
 
  protected:
   [[nodiscard]] Index begins() const { return begins_; }
@@ -61,6 +72,7 @@ class Notary {
     std::array<char, 32> what{};
     std::array<char, 64> signature{};
   };
+  [[nodiscard]] bool verify(NodeId node, Purpose purpose, const Digest& what, const Bytes& signature) const;
   [[nodiscard]] Bytes statement(Purpose purpose, const Digest& what) const;
   [[nodiscard]] Cached& place_of(NodeId node, const Digest& what) const;
   [[nodiscard]] std::string_view cached(NodeId node, Purpose purpose, const Digest& what) const;  // or empty
@@ -72,6 +84,7 @@ class Notary {
   Bytes domain_;
   Index begins_;  // the log, behind this index
   mutable std::vector<Cached> cache_;
+  mutable std::vector<byzantine_log::Claim>* claims_ = nullptr;  // within claims_of()
 };
 
 }  // namespace quorate::byzantine

@@ -54,7 +54,7 @@ class Replica {
   };
 
   Replica(byzantine_log::Settings settings, StateOptions states)
-      : settings_(std::move(settings)), states_(states) {}
+      : settings_(std::move(settings)), bare_(settings_.bare), states_(states) {}
 
   // What the protocol has to say.
   [[nodiscard]] virtual const Notary& notary() const = 0;
@@ -63,6 +63,7 @@ class Replica {
   virtual bool may_forget(Index index) const = 0;     // all up to there
   virtual void forget_log(Index index) = 0;           // it is cut there
   virtual void go_on_from(const Foundation& at) = 0;  // a state was brought
+  virtual void state_came() {}                        // it is bare no more
   virtual void broadcast_common(Common message) = 0;  // behind what this step makes durable, to itself, too
   virtual void tell_common(NodeId to, const Common& message) = 0;  // at once
 
@@ -95,8 +96,11 @@ class Replica {
   void hear(Env& env, NodeId from, byzantine::Request& m);
   // Says again what others may not have heard: own ones to all, others' to who should order them.
   void repeat_requests(Instant now, NodeId leader);
-  // Whether it is what a client signed.
+  // Whether its client asked for it: by a signature, or on its own link.
   [[nodiscard]] bool genuine(const byzantine::Request& request) const;
+  // Checks the signatures of so many requests that came from their clients, the oldest first. Others believe
+  // only the signature. So this comes before a request is proposed, passed on, or held against the leader.
+  void drop_forged(std::size_t most = SIZE_MAX);
   // It is executed now. False: it was before, or is too late.
   bool admit(const RequestId& id);
 
@@ -114,7 +118,14 @@ class Replica {
   void hear(Env& env, NodeId from, const AskState& m);
   void cut();
 
+  // For Notary::claims_of().
+  static constexpr std::size_t worth_hashing_twice = 16U << 10U;  // bytes; more cost as much as a check
+  void look_at(NodeId from, const byzantine::Request& m) const;
+  void look_at(NodeId from, const Testimony& m) const;
+  void look_at(NodeId from, const Founded& m) const;
+
   byzantine_log::Settings settings_;
+  bool bare_;          // byzantine_log::Settings::bare
   std::string fault_;  // why this node can not go on; empty while it can
   Origin origin_;
 
@@ -138,6 +149,7 @@ class Replica {
   void refuse(std::uint64_t id, Refusal reason);
   std::uint64_t order(EntryKind kind, bool checkpoint, Bytes payload);
   [[nodiscard]] bool sound(const byzantine::Request& request) const;
+  [[nodiscard]] bool is_member(NodeId node) const { return origin_.membership.find(node) != nullptr; }
   void order_reads();
   void forget(const RequestId& id);
   void forget_executed();
@@ -150,6 +162,7 @@ class Replica {
   // This node as a client.
   std::uint64_t next_number_ = 1;
   std::map<NodeId, std::size_t> waiting_bytes_;
+  std::set<std::uint64_t> unchecked_;                                     // arrivals
   std::vector<std::uint64_t> reads_;                                      // to be asked for together
   std::pair<std::uint64_t, std::vector<std::uint64_t>> reads_under_way_;  // number of the request; 0: none
 

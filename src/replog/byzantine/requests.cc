@@ -18,7 +18,7 @@ void Replica::refuse(std::uint64_t id, Refusal reason) {
 
 // Never so many that the others would take the last of them for impossible.
 void Replica::ask(Env& /*env*/, byzantine_log::Propose& request) {
-  if (!notary().knows(settings_.self)) return refuse(request.id, Refusal::invalid);
+  if (!is_member(settings_.self)) return refuse(request.id, Refusal::invalid);
   const auto known = clients_.by_node.find(settings_.self.value);
   const bool same_life = known != clients_.by_node.end() && known->second.life == origin_.lives;
   const std::uint64_t floor = same_life ? known->second.floor : 0;
@@ -34,7 +34,7 @@ void Replica::ask(Env& /*env*/, byzantine_log::Propose& request) {
 // A read is a request that changes nothing: what was executed before it came is in front of it in the log.
 // All that come while one is under way share the next.
 void Replica::ask(Env& /*env*/, byzantine_log::ReadBarrier& request) {
-  if (!notary().knows(settings_.self)) return refuse(request.id, Refusal::invalid);
+  if (!is_member(settings_.self)) return refuse(request.id, Refusal::invalid);
   reads_.push_back(request.id);
   order_reads();
 }
@@ -62,7 +62,7 @@ std::uint64_t Replica::order(EntryKind kind, bool checkpoint, Bytes payload) {
 
 bool Replica::sound(const byzantine::Request& request) const {
   if (request.kind != EntryKind::payload && request.kind != EntryKind::noop) return false;
-  return notary().knows(request.id.client) &&
+  return is_member(request.id.client) &&
          (settings_.valid == nullptr || settings_.valid(request.id.client, request.payload));
 }
 
@@ -75,12 +75,26 @@ bool Replica::genuine(const byzantine::Request& request) const {
 void Replica::hear(Env& env, NodeId from, byzantine::Request& m) {
   if (!sound(m) || !clients_.awaits(m.id) || requests_.contains(m.id)) return;
   std::size_t& bytes = waiting_bytes_[m.id.client];
-  if (from != settings_.self && (bytes > states_.most_waiting_bytes || !notary().genuine(m))) return;
+  if (from != settings_.self && bytes > states_.most_waiting_bytes) return;
+  if (from != m.id.client && !notary().genuine(m)) return;
   bytes += weight_of(m);
   arrivals_.emplace(++last_arrival_, m.id);
+  if (from == m.id.client && from != settings_.self) unchecked_.insert(last_arrival_);
   const RequestId id = m.id;
   requests_.emplace(id, Waiting{std::move(m), last_arrival_, {}, env.now});
   propose();
+}
+
+void Replica::look_at(NodeId from, const byzantine::Request& m) const {
+  const bool checks = from != m.id.client || announced_.first == settings_.self;
+  if (checks && m.payload.size() <= worth_hashing_twice && clients_.awaits(m.id)) (void)genuine(m);
+}
+
+void Replica::drop_forged(std::size_t most) {
+  for (; most != 0 && !unchecked_.empty(); --most) {
+    const RequestId id = arrivals_.at(unchecked_.extract(unchecked_.begin()).value());
+    if (!notary().genuine(requests_.at(id).request)) forget(id);
+  }
 }
 
 void Replica::repeat_requests(Instant now, NodeId leader) {
@@ -108,6 +122,7 @@ void Replica::forget(const RequestId& id) {
   const auto request = requests_.extract(id);
   if (!request) return;
   arrivals_.erase(request.mapped().arrival);
+  unchecked_.erase(request.mapped().arrival);
   waiting_bytes_[id.client] -= weight_of(request.mapped().request);
 }
 

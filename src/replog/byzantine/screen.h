@@ -90,7 +90,14 @@ template <class P>
 class Screened final : public byzantine_log::Protocol {
  public:
   template <class... Args>
-  explicit Screened(std::in_place_t tag, Args&&... args) : inner_(tag, std::forward<Args>(args)...) {}
+  Screened(std::in_place_t tag, const byzantine_log::Settings& settings, Args&&... args)
+      : inner_(tag, settings, std::forward<Args>(args)...) {
+    if (settings.foresight == nullptr) return;
+    *settings.foresight = [this](NodeId from, const Bytes& encoded) {
+      const auto message = decode_screened<typename P::Message>(encoded);
+      return message ? inner_.protocol().foresee(from, *message) : std::vector<byzantine_log::Claim>();
+    };
+  }
 
   void start(Env& env) override {
     inner_.start(env);

@@ -33,6 +33,7 @@ class Speaker : public Replica {
     Context c{env, out};
     write(origin_key, codec::encode(origin_));
     emit(byzantine_log::MembershipChanged{origin_.membership, origin_.index, true});
+    if (bare_) emit(byzantine_log::SendSnapshot{settings_.self, view(), executed_});
     tick_due_ = env.now + settings_.heartbeat;
     out.set_timer(tick_timer, tick_due_);
     resume(c);
@@ -46,19 +47,19 @@ class Speaker : public Replica {
       if (listens(received->from, received->message))
         receive(c, received->from, std::move(received->message));
     } else if (const auto* timer = std::get_if<TimerFired>(&input)) {
-      if (timer->id == tick_timer) {
-        const bool stood_still = env.now > tick_due_ + 2 * settings_.heartbeat;  // it was this node itself
-        tick_due_ = env.now + settings_.heartbeat;
-        out.set_timer(tick_timer, tick_due_);
-        if (stood_still) patience_.restart(env.now);
-        tick(c, stood_still);
-      }
+      if (timer->id == tick_timer) begin_tick(c);
     } else if (const auto* persisted = std::get_if<Persisted>(&input)) {
       if (persisted->upto <= out.last_ticket()) durable_ = std::max(durable_, persisted->upto);
     } else {
       with_alternative(std::get<Ask<Request>>(input).request, [&](auto& request) { ask(env, request); });
     }
     settle(c);
+  }
+
+  // byzantine_log::Foresight
+  [[nodiscard]] std::vector<byzantine_log::Claim> foresee(NodeId from, const Message& message) const {
+    if (!fault_.empty() || !listens(from, message)) return {};
+    return notary().claims_of([&] { look_ahead(from, message); });
   }
 
  protected:
@@ -74,7 +75,16 @@ class Speaker : public Replica {
   virtual void receive(Context& c, NodeId from, Message&& message) = 0;
   virtual void settled(Context& /*c*/) {}  // what came is dealt with; nothing has left yet
 
-  // Whether the message only asks for what its sender lacks. A learner may send no other kind.
+  virtual void look_ahead(NodeId from,
+                          const Message& message) const = 0;  // asks the notary as receive() would
+
+  // If so, writes wait for the next message that rests on them, or for the next tick, and the host hears at
+  // once what is executed. That saves a sync. It takes a protocol that goes on without this replica's proof
+  // of what it executed.
+  [[nodiscard]] virtual bool defers_writes() const { return false; }
+
+  // Whether the message only asks for what its sender lacks. Beside requests, a learner may send no other
+  // kind.
   [[nodiscard]] virtual bool only_asks(const Message& message) const = 0;
 
   // False for a learner. It hears what voters hear and executes the same log, but its word counts nowhere.
@@ -113,12 +123,14 @@ class Speaker : public Replica {
   void tell(NodeId to, const Message& message) { tells_.emplace_back(to, codec::encode(message)); }
   void tell_all(const Message& message) {
     const Bytes encoded = codec::encode(message);
-    for (const NodeId id : notary().replicas()) {
-      if (id != settings_.self) tells_.emplace_back(id, encoded);
+    for (const Member& member : origin_.membership.members) {
+      if (member.id != settings_.self) tells_.emplace_back(member.id, encoded);
     }
   }
 
   void broadcast_common(Common message) final {
+    if (auto* request = std::get_if<byzantine::Request>(&message))
+      return void(requests_staged_.emplace_back(std::move(*request)));
     with_alternative(message, [this](auto& m) { broadcast(std::move(m)); });
   }
   void tell_common(NodeId to, const Common& message) final {
@@ -136,8 +148,24 @@ class Speaker : public Replica {
 
   [[nodiscard]] bool listens(NodeId from, const Message& message) const {
     if (from == settings_.self) return false;
-    if (!notary().knows(from)) return origin_.membership.find(from) != nullptr && only_asks(message);
-    return !std::holds_alternative<byzantine::Request>(message) || votes();
+    const bool request = std::holds_alternative<byzantine::Request>(message);
+    if (request && !votes()) return false;
+    return notary().knows(from) ||
+           (origin_.membership.find(from) != nullptr && (request || only_asks(message)));
+  }
+
+  void begin_tick(Context& c) {
+    const Instant now = c.env.now;
+    const bool stood_still = now > tick_due_ + 2 * settings_.heartbeat;  // it was this node itself
+    tick_due_ = now + settings_.heartbeat;
+    c.out.set_timer(tick_timer, tick_due_);
+    const std::uint64_t oldest = oldest_arrival();
+    constexpr std::size_t most_checked = 16;  // as many as a reminder has
+    if (patience_.waited(now) >= settings_.heartbeat) drop_forged(most_checked);
+    if (stood_still || oldest != oldest_arrival()) patience_.restart(now);
+    patience_.relax(now);
+    ticked_ = true;
+    tick(c, stood_still);
   }
 
   // A replica counts its own messages like those of others, and no sooner than others may.
@@ -155,15 +183,34 @@ class Speaker : public Replica {
 
   void flush(Context& c) {
     for (auto& [to, message] : std::exchange(tells_, {})) c.out.send_encoded(to, std::move(message));
-    const Ticket ticket = writes_.empty() ? c.out.last_ticket() : c.out.persist(std::exchange(writes_, {}));
+    const bool events_wait = !defers_writes() || std::ranges::any_of(events_, [](const Event& event) {
+      return std::holds_alternative<byzantine_log::Restore>(event) ||
+             std::holds_alternative<byzantine_log::MembershipChanged>(event);
+    });
+    const bool due = std::exchange(ticked_, false) || events_wait || !sends_.empty() || !own_staged_.empty();
+    const Ticket ticket =
+        due && !writes_.empty() ? c.out.persist(std::exchange(writes_, {})) : c.out.last_ticket();
+    if (events_wait) events_after_ = ticket;
+    if (started_.none()) started_ = ticket;
+    for (Message& request : std::exchange(requests_staged_, {})) {
+      const Bytes encoded = codec::encode(request);
+      for (const NodeId to : notary().replicas()) {
+        if (to != settings_.self) c.out.send_encoded(to, encoded, started_);
+      }
+      own_.push_back({started_, std::move(request)});
+    }
     for (auto& [to, message] : std::exchange(sends_, {})) c.out.send_encoded(to, std::move(message), ticket);
     for (Message& mine : std::exchange(own_staged_, {})) own_.push_back({ticket, std::move(mine)});
-    for (Event& event : std::exchange(events_, {})) c.out.emit(std::move(event), ticket);
+    for (Event& event : std::exchange(events_, {})) c.out.emit(std::move(event), events_after_);
   }
 
   std::vector<std::pair<NodeId, Bytes>> sends_;
   std::vector<std::pair<NodeId, Bytes>> tells_;
+  std::vector<Message> requests_staged_;
   std::deque<Own> own_;
+  Ticket started_;  // wrote this life of the client; its requests rest on nothing else
+  Ticket events_after_;
+  bool ticked_ = false;  // in this step
   Ticket durable_;
   Instant tick_due_;
   Instant next_reminder_;

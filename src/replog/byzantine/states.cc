@@ -51,6 +51,14 @@ void Replica::hear(Env& /*env*/, NodeId from, Testimony& m) {
   count_testimonies();
 }
 
+void Replica::look_at(NodeId from, const Testimony& m) const {
+  if (m.index > founded_.foundation.index) (void)notary().genuine(from, m);
+}
+
+void Replica::look_at(NodeId /*from*/, const Founded& m) const {
+  if (m.foundation.index > founded_.foundation.index) (void)notary().proves(m);
+}
+
 // Most replicas came to something else, honest ones among them.
 bool Replica::contradicted(Index index, const Digest& own) const {
   std::map<Digest, std::size_t> others;
@@ -68,8 +76,7 @@ void Replica::count_testimonies() {
     Founded founded{foundation, {}, false};
     const Digest digest = digest_of(foundation);
     if (contradicted(index, digest))
-      return halt("its state at entry " + to_string(index) +
-                  " differs from that of most members: remove this member, and add it again with no data");
+      return halt("its state at entry " + to_string(index) + " " + std::string(byzantine_log::state_differs));
     for (const auto& [node, told] : testimonies_) {
       const auto at = told.find(index);
       const bool same = at != told.end() && at->second.foundation == digest;
@@ -129,12 +136,16 @@ void Replica::hear(Env& /*env*/, NodeId from, const AskState& m) {
 // A host that started again has not kept the state; of the next checkpoint it will.
 void Replica::ask(Env& /*env*/, byzantine_log::SnapshotDelivered& request) {
   states_under_way_.erase(request.to);
-  if (request.ok || !notary().knows(settings_.self)) return;
+  if (request.ok || !is_member(settings_.self)) return;
   if (checkpoint_asked_ != 0 && clients_.awaits({settings_.self, origin_.lives, checkpoint_asked_})) return;
   checkpoint_asked_ = order(EntryKind::noop, true, {});
 }
 
 void Replica::ask(Env& /*env*/, byzantine_log::SnapshotReceived& request) {
+  if (bare_ && request.meta.index >= executed_) {
+    bare_ = false;
+    state_came();
+  }
   if (!wanted_ || request.meta.index != wanted_->foundation.index) return;
   const Founded wanted = *std::exchange(wanted_, std::nullopt);
   if (settings_.host_fetches_states) request.meta.digest = wanted.foundation.state;  // the host has checked

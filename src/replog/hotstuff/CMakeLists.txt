@@ -2,6 +2,7 @@ quorate_library(hotstuff
   SOURCES auditor.cc
           catching_up.cc
           chain.cc
+          foresight.cc
           hotstuff.cc
           invariants.cc
           liar.cc

@@ -121,13 +121,13 @@ void HotStuff::on(Context& c, NodeId from, const News& m) {
   if (m.certificate != promise_.highest && !notary_->proves(m.certificate)) return;
   raise(m.certificate);
   const Index before = executed_;
-  const bool gained = take_blocks(m);
+  const bool gained = !bare_ && take_blocks(m);
   follow(m.certificate);
   if (auto early = std::exchange(early_, std::nullopt)) on(c, notary_->leader(view_), *early);
   // Large blocks come one to a message, and it takes three to execute one.
   const bool goes_on =
       m.more && find(m.certificate.block) != nullptr && (gained || executed_ == last_tick_.second);
-  if (!goes_on && executed_ == before) {
+  if (!goes_on && (executed_ == before || m.blocks.empty())) {
     fetching_ = fetching_ && !gained;
     return;
   }

@@ -33,8 +33,7 @@ void HotStuff::raise(const Certificate& certificate) {
   enter(certificate.view.next());
 }
 
-// Who makes a certificate acts on it when its block is told, like all others: so it goes on proposing until
-// all can execute.
+// Who makes a certificate acts on it when it tells the others: so it goes on proposing until all can execute.
 void HotStuff::follow(const Certificate& certificate) {
   const Known* third = find(certificate.block);
   if (third == nullptr) return;  // it is executed

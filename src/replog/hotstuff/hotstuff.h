@@ -66,8 +66,12 @@ class HotStuff : public byzantine::Speaker<Message> {
   void receive(Context& c, NodeId from, Message&& message) override;
   [[nodiscard]] bool only_asks(const Message& message) const override;
 
+  // foresight.cc
+  void look_ahead(NodeId from, const Message& message) const override;
+
   // voting.cc: proposals and votes
   void propose() override;
+  [[nodiscard]] bool decide(const Certificate& certificate);
   [[nodiscard]] std::vector<hotstuff::Request> next_requests(const Branch& branch) const;
   [[nodiscard]] bool safe(const Certificate& justify) const;
   [[nodiscard]] bool acceptable(const Block& block) const;
@@ -93,10 +97,13 @@ class HotStuff : public byzantine::Speaker<Message> {
   void enter(const Passage& passage);
   void tick(Context& c, bool stood_still) override;
   void settled(Context& c) override;
+  void watch_leader(Instant now, bool lacks);
+  [[nodiscard]] bool doubts(Instant now) const { return patience_.waited(now) >= patience_.limit() / 2; }
   void want(Epoch view, NodeId of);
   void pass(Epoch view);
   [[nodiscard]] std::size_t wishes_for(Epoch view) const;
   void on(Context& c, NodeId from, NewView& m);
+  void on(Context& c, NodeId from, const Doubt& m);
 
   // catching_up.cc: what was missed
   void repeat();
@@ -141,6 +148,9 @@ class HotStuff : public byzantine::Speaker<Message> {
   Epoch timed_;  // the turn that the timer runs for
   Instant next_wish_;
   unsigned asked_ = 0;     // leaders to bring this replica into the next turn
+  unsigned doubted_ = 0;   // replicas that it asked whether they wait, too
+  bool seconded_ = false;  // one does
+  Duration lacking_{};     // for so long it has lacked blocks
   bool fetching_ = false;  // blocks were asked for, and have not come
   NodeId source_;          // of what was heard last
   std::pair<Epoch, Index> last_tick_;

@@ -62,6 +62,13 @@ struct NewView {  // its sender waits no longer for the views before: to the lea
   Bytes signature;  // for a Passage
 };
 
+struct Doubt {  // its sender has waited long in this turn. Has the receiver, too? It binds nobody
+  static constexpr const char* name = "Doubt";
+  Epoch turn;
+  bool lacks = false;   // blocks: the delay may be its own
+  bool answer = false;  // to another's: it needs none
+};
+
 struct Status {  // where the sender is
   static constexpr const char* name = "Status";
   Epoch view;
@@ -81,11 +88,13 @@ struct News {  // blocks, each the parent of the next, and a certificate of the 
   bool more = false;  // further blocks did not fit
 };
 
-using Message = std::variant<Request, Proposal, Vote, NewView, Status, News, Testimony, Founded, AskState>;
+using Message =
+    std::variant<Request, Proposal, Vote, NewView, Status, News, Testimony, Founded, AskState, Doubt>;
 
 BOOST_DESCRIBE_STRUCT(Proposal, (), (block, passage))
 BOOST_DESCRIBE_STRUCT(Vote, (), (view, block, signature))
 BOOST_DESCRIBE_STRUCT(NewView, (), (view, highest, signature))
+BOOST_DESCRIBE_STRUCT(Doubt, (), (turn, lacks, answer))
 BOOST_DESCRIBE_STRUCT(Status, (), (view, executed, founded, wanted, lacks, answer, received))
 BOOST_DESCRIBE_STRUCT(News, (), (blocks, certificate, passage, more))
 

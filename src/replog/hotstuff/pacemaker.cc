@@ -32,20 +32,47 @@ void HotStuff::settled(Context& c) {
     next_wish_ = {};
     asked_ = 0;
   }
+  if (!doubts(c.env.now)) {
+    doubted_ = 0;
+    seconded_ = false;
+  }
   propose();
+  record();
   ask_for_blocks();
+}
+
+// A replica that gave up a turn alone would be missing from every quorum until the next one. So it first asks
+// the next leader, and then those behind it, whether they wait too.
+void HotStuff::watch_leader(Instant now, bool lacks) {
+  const Epoch next = notary_->turn_after(view_);
+  const bool backed = seconded_ || promise_.wanted >= next;
+  if (!backed && doubts(now)) {
+    NodeId other = settings_.self;
+    while (other == settings_.self) other = notary_->leader(next + doubted_++ * options_.turn);
+    tell(other, Doubt{notary_->turn_of(view_), lacks, false});
+  }
+  // A leader that lacks blocks can propose none, and spares the others their time-out.
+  const bool unfit = notary_->leader(view_) == settings_.self && lacking_ > patience_.limit() / 2;
+  if (!unfit && !(backed && patience_.over(now, lacks))) {
+    asked_ = 0;
+    return;
+  }
+  if (now < next_wish_) return;
+  next_wish_ = now + patience_.limit() / 2;
+  if (!unfit) return want(next, notary_->leader(next + asked_++ * options_.turn));
+  for (const NodeId replica : notary_->replicas()) want(next, replica);
+}
+
+void HotStuff::on(Context& c, NodeId from, const Doubt& m) {
+  if (!votes() || m.turn != notary_->turn_of(view_) || !doubts(c.env.now)) return;
+  seconded_ = seconded_ || !m.lacks;
+  if (!m.answer && !branch_to(promise_.highest).lacks) tell(from, Doubt{m.turn, false, true});
 }
 
 void HotStuff::tick(Context& c, bool /*stood_still*/) {
   const bool lacks = branch_to(promise_.highest).lacks.has_value();
-  if (!patience_.over(c.env.now, lacks) || alone()) {
-    asked_ = 0;
-  } else if (c.env.now >= next_wish_) {
-    const Epoch next = notary_->turn_after(view_);
-    want(next, notary_->leader(next + asked_ * options_.turn));
-    ++asked_;
-    next_wish_ = c.env.now + patience_.limit() / 2;
-  }
+  lacking_ = lacks ? lacking_ + settings_.heartbeat : Duration();
+  if (votes() && !alone()) watch_leader(c.env.now, lacks);
   // The leader that got this replica's vote may have begun the next view, and wait for work.
   remind(c.env.now, notary_->leader(std::max(view_, promise_.voted.next())));
   const std::pair now(view_, executed_);
@@ -81,6 +108,10 @@ void HotStuff::on(Context& /*c*/, NodeId from, NewView& m) {
   const Epoch view = m.view;
   m.highest = {};  // it may be unchecked, and of any size
   wishes_.insert_or_assign(from, std::move(m));
+  if (from != settings_.self && view == notary_->turn_after(view_) && votes()) {
+    seconded_ = true;  // release 0.2 tells of its doubts in no other way
+    if (from == notary_->leader(view_)) want(view, notary_->leader(view));
+  }
   if (view > view_ && wishes_for(view) >= notary_->quorum()) pass(view);
 }
 

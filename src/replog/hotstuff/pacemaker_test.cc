@@ -23,12 +23,37 @@ TEST(HotStuffPacemaker, WhoWaitsInVainTellsTheNextLeaderAndThenTheOneBehindIt) {
   EXPECT_THAT(wishes(replica), IsEmpty()) << "nobody asked for anything";
   replica.ask(rl::Propose{1, {Bytes::literal("mine")}});
   replica.run_for(120ms);
+  replica.receive(n3, Doubt{Epoch(1)});
   EXPECT_THAT(wishes(replica), IsEmpty());
   replica.run_for(60ms);
   EXPECT_THAT(wishes(replica), ElementsAre(std::pair(n2, Epoch(5))));
   replica.run_for(90ms);
   EXPECT_THAT(wishes(replica), ElementsAre(std::pair(n2, Epoch(5)), std::pair(n3, Epoch(5))));
   EXPECT_EQ(replica->view(), Epoch(1)) << "alone it goes no further";
+}
+
+TEST(HotStuffPacemaker, WhoWaitsAloneAsksTheOthersAndGoesOnVoting) {
+  TestReplica replica(n4);
+  replica.receive(n1, wanted);
+  replica.run_for(150ms);
+  std::vector<NodeId> asked;
+  for (const auto& each : replica.sent<Doubt>()) asked.push_back(each.to);
+  EXPECT_THAT(asked, ElementsAre(n2, n3, n1));
+  replica.receive(n2, Doubt{Epoch(5)});
+  replica.receive(n3, Doubt{.turn = Epoch(1), .lacks = true});
+  replica.run_for(1s);
+  EXPECT_THAT(wishes(replica), IsEmpty());
+  replica.propose(founding);
+  EXPECT_THAT(replica.votes(), SizeIs(1));
+}
+
+TEST(HotStuffPacemaker, ALeaderThatLacksBlocksHandsOn) {
+  TestReplica leader(n1);
+  leader.receive(n2, News{{}, certificate(founding), {}});
+  leader.run_for(90ms);
+  TestReplica other(n4);
+  other.receive(n1, leader.sent<NewView>().at(0).message);
+  EXPECT_THAT(wishes(other), ElementsAre(std::pair(n2, Epoch(5))));
 }
 
 TEST(HotStuffPacemaker, AQuorumThatWaitsNoLongerBeginsTheNextTurn) {
@@ -79,6 +104,7 @@ TEST(HotStuffPacemaker, EachTurnThatIsGivenUpMakesTheNextOneLonger) {
   replica.receive(n2, News{{}, beginning, passage(Epoch(5))});
   replica.forget();
   replica.run_for(270ms);
+  replica.receive(n3, Doubt{Epoch(5)});
   EXPECT_THAT(wishes(replica), IsEmpty());
   replica.run_for(60ms);
   EXPECT_THAT(wishes(replica), ElementsAre(std::pair(n3, Epoch(9))));
@@ -87,7 +113,9 @@ TEST(HotStuffPacemaker, EachTurnThatIsGivenUpMakesTheNextOneLonger) {
 TEST(HotStuffPacemaker, AReplicaVotesNoMoreInATurnThatItGaveUp) {
   TestReplica replica(n4);
   replica.receive(n1, wanted);
-  replica.run_for(180ms);
+  replica.run_for(120ms);
+  replica.receive(n3, Doubt{Epoch(1)});
+  replica.run_for(60ms);
   TestReplica restarted(n4, replica.disk);
   for (TestReplica* each : {&replica, &restarted}) {
     each->propose(founding);

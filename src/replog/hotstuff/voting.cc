@@ -10,19 +10,30 @@
 namespace quorate::hotstuff {
 
 // On top of the view before, or with what a quorum knows: none of them is locked on anything later. Blocks
-// without requests go on until what is in front of them is executed everywhere.
+// without requests go on until what is in front of them is committed.
 void HotStuff::propose() {
   if (notary_->leader(view_) != settings_.self || proposed_ >= view_ || promise_.voted >= view_) return;
   const Certificate& parent = promise_.highest;
   if (parent.view.next() != view_ && wishes_for(view_) < notary_->quorum()) return;
   const Branch branch = branch_to(parent);
   if (!branch.whole) return;
+  drop_forged();
   const Block block{view_, parent, next_requests(branch)};
-  const auto has_requests = [](const Known* known) { return !known->block.requests.empty(); };
-  if (block.requests.empty() && std::ranges::none_of(branch.blocks, has_requests)) return;
+  if (block.requests.empty() && decide(block.justify)) return;
   proposed_ = view_;
   proposal_ = {codec::encode(block), promise_.passage.view == view_ ? promise_.passage : Passage{}};
   broadcast(proposal_);
+}
+
+// True if this certificate leaves no request open. Then it goes to all by itself, as the DECIDE of §4 does: a
+// block around it would cost each replica a vote.
+bool HotStuff::decide(const Certificate& certificate) {
+  const Index before = executed_;
+  follow(certificate);
+  const auto has_requests = [](const Known* known) { return !known->block.requests.empty(); };
+  if (std::ranges::any_of(branch_to(certificate).blocks, has_requests)) return false;
+  if (executed_ != before) tell_all(News{{}, certificate, {}});
+  return true;
 }
 
 std::vector<hotstuff::Request> HotStuff::next_requests(const Branch& branch) const {
@@ -67,6 +78,7 @@ void HotStuff::on(Context& /*c*/, NodeId from, Proposal& m) {
   raise(justify);
   if (m.passage.view == block->view && m.passage.view > view_ && notary_->proves(m.passage)) enter(m.passage);
   if (block->view != view_) return;  // nothing proves that it began
+  if (bare_) return;
   const Digest digest = digest_of(m.block);
   if (std::max(promise_.voted, taken_) >= view_) {
     if (digest == promise_.block) tell_vote();

@@ -18,21 +18,37 @@ constexpr std::size_t most_asked = 64;    // values
 void Pbft::watch(Instant now) {
   const std::uint64_t slot = next_ > executed_.next() ? ~executed_.value : 0;  // differs from every arrival
   patience_.await(arrivals_.empty() ? slot : oldest_arrival(), now);
+  if (!patience_.over(now, false)) suspects_ = false;
 }
 
 // The primary gives up its own view too, though late. Otherwise a backup that left the view and a liar that
 // is silent could stall it for ever.
 bool Pbft::suspects(Instant now) const {
-  if (changing_) return new_view_due_ && now >= *new_view_due_;
-  if (!votes() || alone() || executed_ < stable_.index) return false;
+  if (changing_ || !votes() || alone() || lags()) return false;
   return patience_.over(now, behind() || notary_->primary(view_) == settings_.self);
+}
+
+// It would propose what was executed long ago, and would take the latest requests for impossible.
+bool Pbft::unfit_to_lead() const {
+  return !changing_ && !alone() && notary_->primary(view_) == settings_.self &&
+         (bare_ || stable_.index > executed_ + options_.window);
 }
 
 void Pbft::tick(Context& c, bool stood_still) {
   const Instant now = c.env.now;
   if (stood_still && new_view_due_) new_view_due_ = now + patience_.limit();
-  if (suspects(now)) change_view(c, view_.next());
+  if (unfit_to_lead() || (changing_ && new_view_due_ && now >= *new_view_due_)) change_view(c, view_.next());
+  const bool complains = !suspects_ && suspects(now);
+  if (complains) {
+    suspects_ = true;
+    tell_all(status(false));
+  }
+  join(c);
   remind(now, announced_.first);
+  if (lags()) {  // what it waits for may be done long since
+    patience_.restart(now);
+    suspects_ = false;
+  }
   asked_.clear();
   open(c);  // a state may have replaced the values that it waited for
   ask_for_values(c, {});
@@ -54,7 +70,7 @@ bool Pbft::moves() {
 }
 
 Status Pbft::status(bool stuck) const {
-  return {view_, changing_, executed_, stable_.index, founded_.foundation.index, stuck};
+  return {view_, changing_, executed_, stable_.index, founded_.foundation.index, stuck, suspects_};
 }
 
 bool Pbft::behind() const {
@@ -121,8 +137,9 @@ void Pbft::repeat_rounds(NodeId to, Index behind) {
   }
 }
 
-void Pbft::on(Context& /*c*/, NodeId from, const Status& m) {
+void Pbft::on(Context& c, NodeId from, const Status& m) {
   if (notary_->knows(from)) peers_.insert_or_assign(from, m);
+  if (m.suspects) join(c);
   if (changing_) announce();
   if (m.view < view_ || (m.view == view_ && m.changing)) tell_view(from);
   // Under load the sender is always a little behind, and needs no help for that.

@@ -23,6 +23,7 @@ void Pbft::decide(Index slot, const Digest& value) {
 }
 
 void Pbft::execute() {
+  if (bare_) return;
   std::vector<Entry> told;
   std::vector<Entry> logged;
   std::size_t bytes = 0;

@@ -109,8 +109,9 @@ struct Status {  // where the sender is
   bool changing = false;
   Index executed;
   Index stable;
-  Index founded;       // its latest proven state
-  bool stuck = false;  // something is under way, and nothing moves: what does it lack?
+  Index founded;          // its latest proven state
+  bool stuck = false;     // something is under way, and nothing moves: what does it lack?
+  bool suspects = false;  // its timer has run out. It stays in the view until f others say so, too
 };
 struct Executed {  // what the sender executed from `first` on
   static constexpr const char* name = "Executed";
@@ -135,7 +136,7 @@ BOOST_DESCRIBE_STRUCT(Commit, (), (view, first, run))
 BOOST_DESCRIBE_STRUCT(Checkpoint, (), (index, history, signature))
 BOOST_DESCRIBE_STRUCT(ViewChange, (), (view, node, stable, prepared, signature))
 BOOST_DESCRIBE_STRUCT(NewView, (), (view, changes, signature))
-BOOST_DESCRIBE_STRUCT(Status, (), (view, changing, executed, stable, founded, stuck))
+BOOST_DESCRIBE_STRUCT(Status, (), (view, changing, executed, stable, founded, stuck, suspects))
 BOOST_DESCRIBE_STRUCT(Executed, (), (first, values))
 BOOST_DESCRIBE_STRUCT(AskValues, (), (values))
 BOOST_DESCRIBE_STRUCT(Values, (), (values))

@@ -8,7 +8,7 @@
 namespace quorate::pbft {
 
 bool Pbft::leads() const {
-  return !changing_ && opening_.empty() && notary_->primary(view_) == settings_.self;
+  return !changing_ && opening_.empty() && notary_->primary(view_) == settings_.self && !unfit_to_lead();
 }
 
 bool Pbft::between_watermarks(Index slot) const {
@@ -22,6 +22,7 @@ void Pbft::propose() {
     });
   };
   if (!leads() || proposed_upto_ == last_arrival_) return;
+  drop_forged();
   for (auto open = static_cast<std::size_t>(under_way()); open < options_.most_runs; ++open) {
     const std::vector<Bytes> values = next_values();
     if (values.empty()) return;

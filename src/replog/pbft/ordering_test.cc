@@ -102,6 +102,40 @@ TEST(PbftOrdering, RequestsGoToAllReplicas) {
   EXPECT_THAT(to, ElementsAre(n1, n2, n3));
 }
 
+// Its client could else depose an honest primary, or make that propose what the backups refuse.
+TEST(PbftOrdering, ABadlySignedRequestIsNeitherProposedNorHeldAgainstThePrimary) {
+  Request request = codec::decode<Value>(b)->request;
+  request.signature = Bytes::literal("bad");
+  for (const NodeId node : {n1, n4}) {
+    TestReplica replica(node);
+    replica.receive(n2, request);
+    replica.receive(n2, change(n2, Epoch(2)));
+    replica.run_for(2s);
+    EXPECT_THAT(replica.sent<PrePrepare>(), IsEmpty());
+    EXPECT_THAT(replica.sent<Request>(), IsEmpty());
+    EXPECT_EQ(replica->view(), Epoch(1));
+  }
+}
+
+TEST(PbftOrdering, OnlyItsClientIsBelievedARequestWithoutASignature) {
+  Value value = *codec::decode<Value>(b);
+  value.request.payload = Bytes::literal("invented");
+  TestReplica replica(n4);
+  replica.receive(n1, value.request);
+  replica.receive(n1, proposal(n1, Epoch(1), Index(1), {codec::encode(value)}));
+  EXPECT_THAT(replica.sent<Prepare>(), IsEmpty());
+}
+
+TEST(PbftOrdering, WhatIsExecutedIsWrittenWithTheNextVoteOrTick) {
+  TestReplica replica(n4);
+  replica.commit(Index(1), {a});
+  replica.commit(Index(2), {b});
+  EXPECT_THAT(replica.executed(), ElementsAre("a", "b"));
+  EXPECT_THAT(replica.disk.log, SizeIs(1));
+  replica.run_for(30ms);
+  EXPECT_THAT(replica.disk.log, SizeIs(2));
+}
+
 TEST(PbftOrdering, NothingIsOrderedBeyondTheWatermarks) {
   TestReplica replica(n4);
   replica.commit(Index(1), {a, b, c});

@@ -59,7 +59,11 @@ class Pbft : public byzantine::Speaker<Message> {
   void receive(Context& c, NodeId from, Message&& message) override;
   void settled(Context& c) override;
   [[nodiscard]] bool only_asks(const Message& message) const override;
+  [[nodiscard]] bool defers_writes() const override { return true; }
   void announce();
+
+  // foresight.cc
+  void look_ahead(NodeId from, const Message& message) const override;
 
   // ordering.cc: the normal case
   [[nodiscard]] bool leads() const;
@@ -96,6 +100,7 @@ class Pbft : public byzantine::Speaker<Message> {
   void change_view(Context& c, Epoch to);
   [[nodiscard]] ViewChange own_change() const;
   void join(Context& c);
+  [[nodiscard]] bool given_up() const;
   void collect(Context& c);
   void enter(Context& c, const NewView& m);
   void open(Context& c);
@@ -108,6 +113,8 @@ class Pbft : public byzantine::Speaker<Message> {
   void watch(Instant now);
   [[nodiscard]] bool suspects(Instant now) const;
   [[nodiscard]] bool behind() const;
+  [[nodiscard]] bool lags() const { return bare_ || executed_ < stable_.index; }
+  [[nodiscard]] bool unfit_to_lead() const;
   [[nodiscard]] bool moves();
   void push();
   void help(NodeId to, const Status& m);
@@ -127,6 +134,7 @@ class Pbft : public byzantine::Speaker<Message> {
   [[nodiscard]] bool may_forget(Index index) const override { return index <= stable_.index; }
   void forget_log(Index index) override;
   void go_on_from(const Foundation& at) override;
+  void state_came() override { execute(); }
 
   // recovery.cc
   std::optional<std::string> recover(Recovered& found);
@@ -168,6 +176,7 @@ class Pbft : public byzantine::Speaker<Message> {
 
   // Time.
   std::optional<Instant> new_view_due_;
+  bool suspects_ = false;  // the primary of this view
   std::map<NodeId, Status> peers_;
   Status last_status_;
   unsigned still_ = 0;  // ticks without a change

@@ -15,6 +15,7 @@ void Pbft::change_view(Context& c, Epoch to) {
   rounds_.clear();
   early_.clear();
   new_view_due_.reset();
+  suspects_ = false;
   patience_.lengthen();
   write(view_key, codec::encode(ViewRecord{view_, true, {}}));
   announce();
@@ -48,11 +49,29 @@ void Pbft::on(Context& c, NodeId from, ViewChange& m) {
 // One of f + 1 is honest, and had reason to give this view up. To the least of theirs, or a traitor could
 // make everybody skip views.
 void Pbft::join(Context& c) {
+  if (!votes()) return;
   std::vector<Epoch> later;
   for (const auto& [node, change] : changes_) {
     if (change.view > view_) later.push_back(change.view);
   }
   if (later.size() > notary_->faults()) change_view(c, std::ranges::min(later));
+  if (given_up()) change_view(c, view_.next());
+}
+
+// A replica that left its view alone would be missing from every quorum, and its VIEW-CHANGE would stand for
+// ever as one of f + 1. So it leaves only if f others suspect the primary too, or if that has left itself.
+bool Pbft::given_up() const {
+  const auto left = [this](NodeId node) {
+    const auto change = changes_.find(node);
+    return change != changes_.end() && change->second.view > view_;
+  };
+  if (left(notary_->primary(view_)) && (!changing_ || new_view_due_)) return true;
+  const auto complains = [&](NodeId node) {
+    const auto peer = peers_.find(node);
+    return left(node) || (peer != peers_.end() && peer->second.view == view_ && peer->second.suspects);
+  };
+  return suspects_ &&
+         std::cmp_greater_equal(std::ranges::count_if(notary_->replicas(), complains), notary_->faults());
 }
 
 // The time of the new primary counts from when a quorum has given up the views before: till then nobody goes
@@ -84,6 +103,7 @@ void Pbft::enter(Context& c, const NewView& m) {
   changing_ = false;
   began_with_ = codec::encode(Message(m));
   new_view_due_.reset();
+  suspects_ = false;
   rounds_.clear();
   early_.clear();
   std::erase_if(changes_, [this](const auto& change) { return change.second.view <= view_; });

@@ -105,6 +105,7 @@ TEST(PbftViewChange, ThePrimaryIsGivenUpWhenItServesNobodyAndEachTimeLater) {
   replica.run_for(5s);
   EXPECT_EQ(replica->view(), Epoch(1)) << "nobody asked for anything";
   replica.ask(rl::Propose{1, {Bytes::literal("mine")}});
+  replica.receive(n2, Status{Epoch(1), false, {}, {}, {}, false, true});
   replica.run_for(120ms);
   EXPECT_EQ(replica->view(), Epoch(1));
   replica.run_for(60ms);
@@ -125,12 +126,35 @@ TEST(PbftViewChange, ThePrimaryIsGivenUpWhenItServesNobodyAndEachTimeLater) {
   EXPECT_EQ(replica->view(), Epoch(4)) << "and twice that";
 }
 
+TEST(PbftViewChange, AReplicaThatAloneSuspectsThePrimarySaysSoAndStays) {
+  TestReplica replica(n4);
+  replica.ask(rl::Propose{1, {Bytes::literal("mine")}});
+  replica.receive(n2, Status{Epoch(7), false, {}, {}, {}, false, true});
+  replica.run_for(1s);
+  EXPECT_EQ(replica->view(), Epoch(1));
+  EXPECT_TRUE(replica.sent<Status>().back().message.suspects);
+  replica.receive(n3, change(n3, Epoch(2)));
+  EXPECT_EQ(replica->view(), Epoch(2));
+}
+
+TEST(PbftViewChange, APrimaryThatLagsFarHandsOnAtOnce) {
+  TestReplica primary(n1);
+  Proof stable{Index(12), "history", {}};
+  for (const NodeId node : {n2, n3, n4})
+    stable.signatures.push_back({node, notary_of(node).sign_checkpoint(stable.index, "history")});
+  primary.receive(n2, Stable{stable});
+  primary.run_for(30ms);
+  TestReplica backup(n4);
+  backup.receive(n1, primary.sent<ViewChange>().at(0).message);
+  EXPECT_EQ(backup->view(), Epoch(2));
+}
+
 // Or one that is ahead, and whose earlier view change was lost, would wait for the others for ever, and they
 // for it.
 TEST(PbftViewChange, WhoIsAheadCountsAmongThoseThatGaveUpTheView) {
   TestReplica replica(n4);
   replica.receive(n1, change(n1, Epoch(2)));
-  replica.receive(n2, change(n2, Epoch(3)));
+  replica.receive(n3, change(n3, Epoch(3)));
   EXPECT_EQ(replica->view(), Epoch(2));
   replica.run_for(2s);
   EXPECT_EQ(replica->view(), Epoch(3));

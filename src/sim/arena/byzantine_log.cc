@@ -259,13 +259,13 @@ class LogPlay final : public Play<rl::Protocol> {
   }
 
   void command(LogArena& arena, std::uint32_t node) {
-    if (!arena.up(node) || !members_.votes(NodeId(node + 1))) return;
+    if (!arena.up(node)) return;
     const std::string text = fmt::format("{} {}", nodes_[node].traitor ? "lie" : "command", ++asked_);
     if (!nodes_[node].traitor) waiting_[asked_] = node;
     arena.ask(node, rl::Propose{asked_, {Bytes::copy(text)}});
   }
   void read(LogArena& arena, std::uint32_t node) {
-    if (!arena.up(node) || nodes_[node].traitor || !members_.votes(NodeId(node + 1))) return;
+    if (!arena.up(node) || nodes_[node].traitor) return;
     nodes_[node].reads[++asked_] = last();
     arena.ask(node, rl::ReadBarrier{asked_});
   }

@@ -22,27 +22,27 @@ TEST(Costs, PbftTakesFiveDelaysAndTheSquareOfTheNodes) {
   }
 }
 
-// Yin et al. (2019), §5: four blocks, and a vote of each replica for each.
+// Yin et al. (2019), §5: three blocks, a vote of each replica for each, and the last certificate.
 TEST(Costs, HotStuffTakesOneMessageToEachAndOneFromEachInAPhase) {
   for (const std::uint32_t n : {4U, 7U, 16U, 31U}) {
     const Costs costs = costs_of_a_command(hotstuff, n);
     EXPECT_EQ(costs.delays, 9U);
-    EXPECT_EQ(costs.of_kind.at("Proposal"), 4 * (n - 1));
-    EXPECT_LE(costs.of_kind.at("Vote"), 4 * n);
-    EXPECT_EQ(costs.messages, costs.of_kind.at("Proposal") + costs.of_kind.at("Vote"));
+    EXPECT_EQ(costs.of_kind.at("Proposal"), 3 * (n - 1));
+    EXPECT_LE(costs.of_kind.at("Vote"), 3 * n);
+    EXPECT_EQ(costs.messages, costs.of_kind.at("Proposal") + costs.of_kind.at("Vote") + (n - 1));
   }
 }
 
-// A request is signed once and verified by the others. A vote is verified only where a quorum needs it.
+// A request is signed once and verified by the leader. A vote is verified only where a quorum needs it.
 TEST(Costs, EachSignatureIsMadeOnceAndVerifiedOnceByAReplica) {
   for (const std::uint32_t n : {4U, 7U, 16U, 31U}) {
     const std::uint32_t quorum = n - ((n - 1) / 3);
     const Costs square = costs_of_a_command(pbft, n);
     EXPECT_EQ(square.signatures, 1 + n);
-    EXPECT_EQ(square.verifications, (n - 1) + (n * (quorum - 1)));
+    EXPECT_EQ(square.verifications, 1 + (n * (quorum - 1)));
     const Costs linear = costs_of_a_command(hotstuff, n);
-    EXPECT_EQ(linear.signatures, 1 + (4 * n));
-    EXPECT_LE(linear.verifications, (n - 1) + (3 * n * quorum) + quorum);
+    EXPECT_EQ(linear.signatures, 1 + (3 * n));
+    EXPECT_LE(linear.verifications, 1 + (3 * n * quorum));
   }
 }
 

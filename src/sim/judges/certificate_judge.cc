@@ -87,6 +87,11 @@ void CertificateJudge::sends(NodeId node, const Bytes& message) {
   witness::Pledges pledges;
   witness_->told(message, pledges);
   for (const auto& pledge : pledges) {
+    if (signers_[node].forgetful) {
+      return verdict_->fail(
+          "forgotten votes",
+          fmt::format("node {} votes in a generation that had begun when it lost its log", node.value));
+    }
     const Bound& durable = signers_[node].durable;
     std::string forgettable;
     if (const auto* promised = std::get_if<witness::Promised>(&pledge)) {

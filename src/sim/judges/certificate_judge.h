@@ -4,6 +4,7 @@
 //  - A node endorses one value for a slot in each view and phase, also across its restarts.
 //  - It endorses nothing new in a view that it has left.
 //  - It tells of an endorsement, or that it left a view, only once that is durable.
+//  - It endorses nothing more, and leaves no view, once it has lost its records.
 //  - It enters a phase only when a quorum has durably endorsed the value in the phase before.
 //  - An entry is committed only when a quorum has done so in the last phase, in enough views in a row.
 //
@@ -31,6 +32,7 @@ class CertificateJudge {
   CertificateJudge(const Witness& witness, Verdict& verdict) : witness_(&witness), verdict_(&verdict) {}
 
   void started(NodeId node, std::span<const Write> records, const Membership& members);
+  void forgot(NodeId node) { signers_[node].forgetful = true; }  // its log was given up
   void wrote(NodeId node, Ticket ticket, std::span<const Write> writes);
   void durable(NodeId node, Ticket upto);
   void sends(NodeId node, const Bytes& message);
@@ -45,6 +47,7 @@ class CertificateJudge {
   struct Signer {
     Bound written;
     Bound durable;
+    bool forgetful = false;
     std::deque<std::pair<Ticket, witness::Pledges>> under_way;
   };
 

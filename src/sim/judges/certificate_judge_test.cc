@@ -77,6 +77,17 @@ TEST(Certificates, ANodeEndorsesOneValueInASlotOfAView) {
   EXPECT_EQ(log.broken(), "one endorsement");
 }
 
+TEST(Certificates, ANodeThatLostItsLogEndorsesNothing) {
+  Four log;
+  log.judge.forgot(NodeId(1));
+  log.restart(1);
+  log.quorum_writes(endorsed(1, 1, "a"));
+  log.says(2, endorsed(1, 1, "a"));
+  EXPECT_EQ(log.broken(), "");
+  log.says(1, endorsed(1, 1, "a"));
+  EXPECT_EQ(log.broken(), "forgotten votes");
+}
+
 TEST(Certificates, NothingNewIsEndorsedInAViewThatWasLeft) {
   Four log;
   log.writes(1, endorsed(1, 1, "a"));

@@ -25,6 +25,12 @@ void ByzantineLimits::tune() {
   auto& settings = run_->stage.tuning.settings;
   if (run_->options.byzantine() && run_->stage.tuning.sync_time > 1ms)
     settings.max_batch_bytes = std::max(settings.max_batch_bytes, std::size_t{4096});
+  // A turn here has one frame, and a run is short. With the usual numbers no signature would be checked on
+  // another thread, and no member would vote without a state.
+  Rng habits(run_->seed ^ 0x4259'5a44);
+  auto& replica = run_->stage.tuning.replica;
+  if (habits.chance(0.5)) replica.checks_in_a_turn = habits.below(2);
+  replica.attempts_before_voting = static_cast<unsigned>(habits.below(3));
   // Small bounds in most runs: with the usual ones no log is ever cut.
   Rng rng(run_->seed ^ 0x4259'5a42);
   if (run_->options.usual_bounds || !rng.chance(0.8)) return;
@@ -53,7 +59,7 @@ void ByzantineLimits::aim_at_changes(FaultSet allowed, std::vector<Fault>& plan)
   }
 }
 
-// A Byzantine generation repairs no log, so a damaged node is one of its f.
+// A damaged node is one of the f of a Byzantine generation, until the others have begun the next one for it.
 std::size_t ByzantineLimits::spare(std::size_t voters) const {
   const std::size_t crashes = run_->options.quorums().spare(voters);
   return run_->options.byzantine() ? std::min(crashes, quorum::byzantine_faults(voters)) : crashes;
@@ -80,9 +86,11 @@ bool ByzantineLimits::keeps_witnesses(const std::vector<Member>& members) const 
 // Now and then one too few: that vote stands, and a later one may make up the number.
 void ByzantineLimits::second(Node& asked, const std::function<void(Node&)>& ask) {
   std::vector<Node*> others = run_->main.members();
-  std::erase_if(
-      others, [&](Node* node) { return node == &asked || !node->up() || node->halted() || node->paused(); });
-  std::size_t left = quorum::byzantine_faults(run_->main.membership().members.size());
+  const Membership& members = run_->main.membership();
+  std::erase_if(others, [&](Node* node) {
+    return node == &asked || !members.votes(node->id()) || !node->up() || node->halted() || node->paused();
+  });
+  std::size_t left = quorum::byzantine_faults(members.voters().size());
   if (left != 0 && !run_->plan.over() && run_->rng.chance(0.1)) --left;
   for (; left != 0 && !others.empty(); --left) {
     const auto next = others.begin() + static_cast<std::ptrdiff_t>(run_->rng.below(others.size()));
