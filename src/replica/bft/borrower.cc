@@ -54,17 +54,25 @@ void Borrower::stop() {
 }
 
 void Borrower::on_frame(NodeId from, Charter frame) {
-  if (asked_ && frame.generation.number > common_.lineage.now().number)
+  const Generation& told = frame.generation;
+  const Descriptor* runs = common_.lineage.find(told.protocol);
+  const bool later = told.number > common_.lineage.now().number && !told.past.empty() &&
+                     told.past.back().end > common_.committed;
+  if (asked_ && later && runs != nullptr && runs->make_byzantine)
     charters_.insert_or_assign(from, std::move(frame));
 }
 
 std::optional<Charter> Borrower::charter() const {
   if (source_) return std::nullopt;
   for (const auto& each : charters_) {
-    const bool vouched = common_.one_honest([&](NodeId voter) {
+    const auto tells = [&](NodeId voter) {
       const auto its = charters_.find(voter);
       return its != charters_.end() && its->second == each.second;
-    });
+    };
+    // From then on only the voters that it names count, so enough of these must have a state.
+    const std::vector<NodeId> next = each.second.members.voters();
+    const bool vouched = common_.one_honest(tells) && std::cmp_greater(std::ranges::count_if(next, tells),
+                                                                       quorum::byzantine_faults(next.size()));
     if (vouched) return each.second;
   }
   return std::nullopt;

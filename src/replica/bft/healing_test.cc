@@ -1,6 +1,7 @@
 // Byzantine keyspaces heal: members that return, that missed the end of a generation, or lost their log.
 #include <set>
 
+#include "registry/registry.h"
 #include "replica/bft/repair.h"
 #include "replica/bft/test_keyspace.h"
 

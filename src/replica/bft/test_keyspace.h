@@ -2,8 +2,6 @@
 // one.
 #pragma once
 
-#include "registry/registry.h"
-#include "registry/standalone.h"
 #include "replica/test_cluster.h"
 
 namespace quorate::replica::testing {
@@ -66,28 +64,7 @@ struct Keyspace : Replicas {
     steps_a_command = 7;
   }
 
-  static void set_up(Config& config, const std::string& protocol, bool liar) {
-    config.protocol = protocol;
-    config.snapshot_chunk_bytes = 64;
-    config.settings.keep_entries = 16;
-    config.signing = {std::make_shared<CheapKeys>(config.self), Bytes::literal("test"), {}};
-    for (auto& member : config.settings.initial.members)
-      member.context = Bytes::adopt("as node " + to_string(config.self) + " reaches it");
-    if (!config.settings.initial.votes(config.self))
-      config.signing.sponsors = std::exchange(config.settings.initial, {}).voters();
-    for (Descriptor each : registry::served()) {
-      if (each.make_byzantine) {
-        each.make_byzantine = [each, liar](bl::Settings settings, Recovered recovered) {
-          settings.options["state_interval"] = "32";
-          if (settings.self == NodeId(1)) settings.valid = nullptr;
-          const bool lies = liar && settings.self == NodeId(1) && !recovered.snapshot;
-          const auto& traitor = std::get<bl::Factory>(registry::find_standalone(each.name)->make_traitor);
-          return (lies ? traitor : each.make_byzantine)(settings, std::move(recovered));
-        };
-      }
-      config.protocols.push_back(std::move(each));
-    }
-  }
+  static void set_up(Config& config, const std::string& protocol, bool liar);  // guard_test.cc
 
   Replica& at(std::size_t i) { return *(*this)[i].replica; }
   void also(const std::function<void(Config&)>& more) {  // at each start from now on
