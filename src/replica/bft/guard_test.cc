@@ -178,6 +178,24 @@ TEST_P(AmongLiars, AChangeThatNoLeaderWasAskedForIsToldThatAnotherCameFirst) {
   EXPECT_EQ(cluster.changes.back(), to_string(Failure::change_pending));
 }
 
+TEST_P(AmongLiars, AMemberThatCameAndWentWhileTheChangeWasOnItsWayStaysRemoved) {
+  Keyspace cluster("raft");
+  cluster.pass(1s, false);
+  const std::size_t leader = cluster.at(0).status().leader.value - 1;
+  cluster.passes = [](NodeId, NodeId, Bytes& frame) {
+    return !std::holds_alternative<Forward>(codec::decode<Frame>(frame).value());
+  };
+  cluster.change((leader + 1) % 4, GetParam());
+  for (int twice = 0; twice < 2; ++twice) {
+    cluster.toggle(leader, 5, Role::learner);
+    cluster.pass(100ms, false);
+  }
+  cluster.passes = nullptr;
+  cluster.pass(1s, false);
+  ASSERT_TRUE(cluster.at(0).byzantine());
+  EXPECT_TRUE(cluster.at(0).removed(NodeId(5)));
+}
+
 TEST_P(AmongLiars, FourGrowToSevenAndBearTwoFaults) {
   Keyspace cluster(GetParam());
   cluster.steps_a_command = 23;
