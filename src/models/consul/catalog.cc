@@ -13,6 +13,12 @@ auto* pointer_to(Map& map, std::string_view key) {
   return found == map.end() ? nullptr : &found->second;
 }
 
+template <class T>
+T* indexed(const std::unordered_map<std::string_view, T*>& index, std::string_view name) {
+  const auto found = index.find(name);
+  return found == index.end() ? nullptr : found->second;
+}
+
 // The values of a map whose keys begin with `first`.
 template <class Map>
 auto all_with(const Map& map, const std::string& first) {
@@ -56,8 +62,10 @@ Status Instance::status(const Names& ignored) const {
 const Instance* Host::service(std::string_view id) const { return pointer_to(services, id); }
 const Check* Host::check(std::string_view id) const { return pointer_to(checks, id); }
 
-const Host* Catalog::host(std::string_view name) const { return pointer_to(hosts_, lower(name)); }
-const Offer* Catalog::offer(std::string_view service) const { return pointer_to(offers_, lower(service)); }
+const Host* Catalog::host(std::string_view name) const { return indexed(hosts_by_name_, lower(name)); }
+const Offer* Catalog::offer(std::string_view service) const {
+  return indexed(offers_by_name_, lower(service));
+}
 
 const Host* Catalog::host_with_id(std::string_view id) const {
   const auto all = all_with(by_id_, lower(id));
@@ -90,54 +98,74 @@ void Catalog::set_node(std::string_view node, std::optional<Node> record, Change
   by_id_.erase({lower(host.node.id), key});
   by_address_.erase({lower(host.node.address), key});
   if (!record) {
-    if (host.services.empty()) hosts_.erase(at);
-    return;
+    if (!host.services.empty()) return;
+    hosts_by_name_.erase(key);
+    return void(hosts_.erase(at));
   }
+  hosts_by_name_.emplace(key, &host);
   host.node = std::move(*record);
   if (!host.node.id.empty()) by_id_[{lower(host.node.id), key}] = &host;
   by_address_[{lower(host.node.address), key}] = &host;
 }
 
+Offer& Catalog::offer_for(const Service& service) {
+  std::string name = lower(service.name);
+  if (Offer* there = indexed(offers_by_name_, name)) return *there;
+  auto& [key, offer] = *offers_.try_emplace(std::move(name)).first;
+  offers_by_name_.emplace(key, &offer);
+  return offer;
+}
+
 // The list of services changes only with the first and the last instance that has a name or a tag.
-void Catalog::count(const Service& service, int step, Changed& changed) {
+void Catalog::count(Offer& offer, const Service& service, int step, Changed& changed) {
   const auto crosses = [&](std::size_t& count) {
     step > 0 ? ++count : --count;
     if (count == (step > 0 ? 1U : 0U)) changed.push_back({Kind::services});
     return count == 0;
   };
-  Offer& offer = offers_[lower(service.name)];
   Offer::Spelling& spelling = offer.spellings[service.name];
   for (const std::string& tag : service.tags) {
     if (crosses(spelling.tags[tag])) spelling.tags.erase(tag);
   }
   if (crosses(spelling.instances)) offer.spellings.erase(service.name);
-  if (offer.spellings.empty()) offers_.erase(lower(service.name));
   note_service(service, changed);
+  if (!offer.spellings.empty()) return;
+  offers_by_name_.erase(lower(service.name));
+  offers_.erase(lower(service.name));
 }
 
 void Catalog::set_service(std::string_view node, std::string_view id, std::optional<Service> record,
                           Changed& changed) {
-  const auto on = hosts_.find(node);
-  if (on == hosts_.end()) return;
-  auto& [host_key, host] = *on;
-  changed.insert(changed.end(), {{Kind::catalog}, {Kind::node, host_key}});
+  const auto on = hosts_by_name_.find(node);
+  if (on == hosts_by_name_.end()) return;
+  const std::string_view host_key = on->first;
+  Host& host = *on->second;
+  changed.push_back({Kind::catalog});
+  changed.push_back({Kind::node, std::string(host_key)});
   const auto [at, fresh] = host.services.try_emplace(std::string(id));
   auto& [key, instance] = *at;
-  if (record) count(*record, +1, changed);  // first, so that what stays never counts as gone
+  Service& service = instance.service;
+  if (!instance.checks.empty()) changed.push_back({Kind::checks});  // they show its name and its tags
+  if (!fresh && record && record->name == service.name && record->tags == service.tags &&
+      record->address == service.address) {  // it stays where it is in every index
+    service = std::move(*record);
+    return note_service(service, changed);
+  }
+  Offer* offer = record ? &offer_for(*record) : nullptr;
+  if (record) count(*offer, *record, +1, changed);  // first, so that what stays never counts as gone
   if (!fresh) {
     --instance_count_;
-    offers_[lower(instance.service.name)].instances.erase({host_key, key});
-    instances_by_address_.erase({lower(instance.service.address), host_key, key});
-    count(instance.service, -1, changed);
-    if (!instance.checks.empty()) changed.push_back({Kind::checks});  // they show its name and its tags
+    Offer& before = offer_for(service);
+    before.instances.erase({host_key, key});
+    instances_by_address_.erase({lower(service.address), host_key, key});
+    count(before, service, -1, changed);
   }
   if (!record) return void(host.services.erase(at));
   ++instance_count_;
   instance.host = &host;
-  instance.service = std::move(*record);
-  offers_[lower(instance.service.name)].instances[{host_key, key}] = &instance;
-  if (!instance.service.address.empty())
-    instances_by_address_[{lower(instance.service.address), host_key, key}] = &instance;
+  service = std::move(*record);
+  offer->instances[{host_key, key}] = &instance;
+  if (!service.address.empty()) instances_by_address_[{lower(service.address), host_key, key}] = &instance;
 }
 
 void Catalog::note(std::string_view node, const Host& host, const Check& check, Changed& changed) {
@@ -153,7 +181,7 @@ void Catalog::note(std::string_view node, const Host& host, const Check& check, 
 
 void Catalog::set_check(std::string_view node, std::string_view id, std::optional<Check> record,
                         Changed& changed) {
-  Host* host = pointer_to(hosts_, node);
+  Host* host = indexed(hosts_by_name_, node);
   if (host == nullptr) return;
   const auto [at, fresh] = host->checks.try_emplace(std::string(id));
   Check& check = at->second;
@@ -176,6 +204,8 @@ void Catalog::clear() {
   instances_by_address_.clear();
   by_address_.clear();
   by_id_.clear();
+  offers_by_name_.clear();
+  hosts_by_name_.clear();
   offers_.clear();
   hosts_.clear();
   instance_count_ = 0;

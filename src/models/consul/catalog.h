@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -79,11 +80,15 @@ class Catalog {
   void clear();
 
  private:
-  void count(const Service& service, int step, Changed& changed);
+  Offer& offer_for(const Service& service);  // a new one if there is none
+  void count(Offer& offer, const Service& service, int step, Changed& changed);
   static void note(std::string_view node, const Host& host, const Check& check, Changed& changed);
 
   std::map<std::string, Host, std::less<>> hosts_;
   std::map<std::string, Offer, std::less<>> offers_;
+  // Each step down a large tree misses the cache, and a change looks these names up several times.
+  std::unordered_map<std::string_view, Host*> hosts_by_name_;
+  std::unordered_map<std::string_view, Offer*> offers_by_name_;
   std::map<std::pair<std::string, std::string_view>, const Host*> by_id_;       // and node
   std::map<std::pair<std::string, std::string_view>, const Host*> by_address_;  // and node
   std::map<std::tuple<std::string, std::string_view, std::string_view>, const Instance*>

@@ -258,7 +258,9 @@ void Writer::check_is_due(Due due, std::string_view subject) {
   const Host* host = store_.catalog.host(node);
   if (host == nullptr || host->check(id) == nullptr) return;
   Check check = *host->check(id);
-  if (due == Due::ttl) {
+  if (due == Due::ttl && id == serf_health) {
+    set_check(*host, serf_check(false));
+  } else if (due == Due::ttl) {
     std::string output = check.latest_output();
     if (!output.starts_with(ttl_expired)) {
       output = output.empty()
@@ -284,6 +286,8 @@ void Writer::run(Join& join) {
     remove_service(host, std::string(server_service));
   }
   set_check(host, serf_check(true));
+  const std::string name = on_node(node, serf_health);
+  join.ttl > 0s ? store_.start(Due::ttl, name, join.ttl) : store_.stop(Due::ttl, name);
 }
 
 void Writer::run(const NodeHealth& health) {

@@ -45,8 +45,9 @@ BOOST_DESCRIBE_STRUCT(UpdateCheck, (), (node, check_id, status, output, probed))
 struct Join {
   Node node{};
   std::optional<Service> server{};  // its instance of `server_service`, if it holds a replica
+  Duration ttl{};  // it has failed unless it joins again within this time; 0: others judge it
 };
-BOOST_DESCRIBE_STRUCT(Join, (), (node, server))
+BOOST_DESCRIBE_STRUCT(Join, (), (node, server, ttl))
 
 enum class Liveness : std::uint8_t { alive, failed, left };
 struct NodeHealth {  // of a node that has joined; one that left goes with all that it has

@@ -37,6 +37,10 @@ std::uint64_t ConsulModel::entries(std::string_view prefix, const std::function<
   return store_->entries(prefix, visit);
 }
 
+bool ConsulModel::step(Walk& walk, std::size_t bytes, const std::function<void(Entry&&)>& visit) const {
+  return store_->step(walk, bytes, visit);
+}
+
 std::shared_ptr<const Authorizer> ConsulModel::authorizer(const std::optional<Caller>& caller) const {
   return caller ? store_->authorizer(*caller) : Authorizer::everything();
 }
@@ -80,6 +84,8 @@ std::optional<Bytes> ConsulModel::periodic(const ClockReading& now) {
   if (!store_->has_timers()) return std::nullopt;
   return encode({Tick{now, store_->state.ticks}});
 }
+
+Duration ConsulModel::may_rest() const { return store_->until_next_timer(); }
 
 Bytes ConsulModel::query(const Bytes& request) {
   Result result{.index = index({Topic::Kind::key, request.str()})};

@@ -48,6 +48,14 @@ template <class T>
 }
 [[nodiscard]] Names paired_with(const Directory::Pairs& pairs, const std::string& first);
 
+// Where a walk over the entries below a prefix has come to. All its steps see the state of the first.
+struct Walk {
+  std::string prefix;
+  std::uint64_t index = 0;  // of the prefix, once the walk is over
+  std::string next{};
+  std::shared_ptr<const storage::Reader> state{};  // from the second step on
+};
+
 class ConsulModel final : public Model {
  public:
   // The index of what was deleted is kept for so many names. It must be the same at all members.
@@ -60,6 +68,8 @@ class ConsulModel final : public Model {
   [[nodiscard]] std::optional<Entry> entry(std::string_view key) const;
   // Visits the entries below a prefix in order, and returns the index of that topic.
   std::uint64_t entries(std::string_view prefix, const std::function<void(Entry&&)>& visit) const;
+  // One step of the same, over about so many bytes. True: the walk is over.
+  bool step(Walk& walk, std::size_t bytes, const std::function<void(Entry&&)>& visit) const;
   // Null: there is no such token. Without a caller everything is allowed.
   [[nodiscard]] std::shared_ptr<const Authorizer> authorizer(const std::optional<Caller>& caller) const;
 
@@ -77,6 +87,7 @@ class ConsulModel final : public Model {
   void settle(storage::Transaction& txn) override;
   void committed(Index index) override;
   std::optional<Bytes> periodic(const ClockReading& now) override;
+  [[nodiscard]] Duration may_rest() const override;
   // The request is a key. The answer is a Result with its entry, if there is one, and its index.
   Bytes query(const Bytes& request) override;
   [[nodiscard]] Bytes digest() const override;

@@ -47,6 +47,41 @@ class ConsulModelTest : public testing::Test, protected TestModel {
   }
 };
 
+TEST_F(ConsulModelTest, AWalkInStepsShowsTheStateOfItsFirst) {
+  for (const char* name : {"a/1", "a/2", "a/3", "a/4", "b"}) run(key(Verb::set, name));
+  const std::uint64_t index = run(key(Verb::erase, "a/4")).index;
+  Walk walk{"a/"};
+  Names seen;
+  const auto note = [&seen](Entry&& entry) { seen.push_back(entry.key); };
+  ASSERT_FALSE(model.step(walk, 1, note));
+  run(key(Verb::erase, "a/2"));
+  run(key(Verb::set, "a/5"));
+  while (!model.step(walk, 1, note)) run(key(Verb::erase, "a/3"));
+  EXPECT_THAT(seen, ElementsAre("a/1", "a/2", "a/3"));
+  EXPECT_EQ(walk.index, index);
+}
+
+TEST_F(ConsulModelTest, ANodeThatJoinsWithATtlFailsUnlessItJoinsAgain) {
+  const auto alive = [this] {
+    return model.catalog().host("n")->check(serf_health)->status == Status::passing;
+  };
+  Join join{.node = {.name = "n", .address = "10.0.0.1", .agent = NodeId(1)}, .ttl = 10s};
+  const std::uint64_t index = run(join).index;
+  EXPECT_EQ(model.may_rest(), 0s);
+  pass(9s);
+  EXPECT_GT(model.may_rest(), 0s);
+  EXPECT_EQ(run(join).index, index);
+  pass(9s);
+  EXPECT_TRUE(alive());
+  pass(2s);
+  EXPECT_FALSE(alive());
+  run(join);
+  join.ttl = 0s;
+  run(join);
+  pass(20s);
+  EXPECT_TRUE(alive());
+}
+
 TEST_F(ConsulModelTest, AWatchHearsOnlyOfItsTopic) {
   run(instance("n", "w1", "Web", {"a"}));
   Names heard;

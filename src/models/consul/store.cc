@@ -15,9 +15,12 @@ constexpr std::string_view state_row = "state";
 std::string element(storage::Table table, std::string_view key, std::string_view value) {
   SetHash of_value;
   of_value.add(value);
-  std::string out(1, static_cast<char>(table));
+  std::string out;
+  out.reserve(key.size() + 24);
+  out.push_back(static_cast<char>(table));
   codec::encode_to(out, of_value);
-  return out.append(key);
+  out.append(key);
+  return out;
 }
 
 template <class T>
@@ -55,6 +58,20 @@ void sort_once(std::vector<Topic>& topics) {
 
 std::string timer_name(Due due, std::string_view subject) {
   return static_cast<char>(due) + std::string(subject);
+}
+
+std::string stamp_name(const Topic& topic) { return static_cast<char>(topic.kind) + topic.name; }
+
+template <class Map>
+std::optional<Stamp> exchange_stamp(Map& all, const std::string& name, const std::optional<Stamp>& stamp) {
+  const auto at = all.find(name);
+  if (at == all.end()) {
+    if (stamp) all.emplace(name, *stamp);
+    return std::nullopt;
+  }
+  const Stamp before = at->second;
+  stamp ? void(at->second = *stamp) : void(all.erase(at));
+  return before;
 }
 
 class RowsInspection final : public storage::Inspection {
@@ -106,6 +123,7 @@ void Store::open(storage::Engine& engine) {
   saved_ = state = load_state(engine);
   catalog.clear();
   directory = {};
+  key_stamps_.clear();
   stamps_.clear();
   graves_.clear();
   by_begin_.clear();
@@ -125,7 +143,8 @@ std::string Store::key_of(Row row, std::string_view name) {
 
 void Store::write(storage::Table table, std::string key, const std::optional<Bytes>& value) {
   std::optional<Bytes> before;
-  if (std::string row; txn_->get(table, key, row)) before = Bytes::adopt(std::move(row));
+  if (std::string row; (table != table::records || may_have(key)) && txn_->get(table, key, row))
+    before = Bytes::adopt(std::move(row));
   if (before == value) return;
   if (before) state.rows.remove(element(table, key, before->view()));
   if (value) state.rows.add(element(table, key, value->view()));
@@ -133,6 +152,14 @@ void Store::write(storage::Table table, std::string key, const std::optional<Byt
   if (table == table::records) follow(key, value);
   if (table == table::entries) changed_keys_[key] = value.has_value();
   undo_.push_back({table, std::move(key), std::move(before)});
+}
+
+bool Store::may_have(std::string_view key) const {
+  const auto row = static_cast<Row>(key.front());
+  if (row != Row::service && row != Row::check) return true;
+  const auto [node, id] = node_and_id(key.substr(1));
+  const Host* host = catalog.host(node);
+  return host == nullptr || (row == Row::service ? host->service(id) != nullptr : host->check(id) != nullptr);
 }
 
 void Store::follow(std::string_view key, const std::optional<Bytes>& value) {
@@ -145,12 +172,7 @@ void Store::follow(std::string_view key, const std::optional<Bytes>& value) {
     case Row::check: return catalog.set_check(node, id, record_in<Check>(value), changed_);
     case Row::stamp: {
       const Topic topic{static_cast<Topic::Kind>(name.front()), std::string(name.substr(1))};
-      const auto at = stamps_.try_emplace(topic).first;
-      if (at->second.gone) graves_.erase({at->second.index, topic});
-      if (!value) return void(stamps_.erase(at));
-      at->second = *record_in<Stamp>(value);
-      if (at->second.gone) graves_.emplace(at->second.index, topic);
-      return;
+      return void(remember(topic, record_in<Stamp>(value)));
     }
     case Row::timer: {
       const auto at = timers_.try_emplace(std::string(name)).first;
@@ -206,10 +228,24 @@ void Store::roll_back() {
   changed_keys_.clear();
 }
 
+std::optional<Stamp> Store::remember(const Topic& topic, std::optional<Stamp> stamp) {
+  const auto before = topic.kind == Topic::Kind::key ? exchange_stamp(key_stamps_, topic.name, stamp)
+                                                     : exchange_stamp(stamps_, stamp_name(topic), stamp);
+  if (before && before->gone) graves_.erase({before->index, topic});
+  if (stamp && stamp->gone) graves_.emplace(stamp->index, topic);
+  return before;
+}
+
+// Most rows of a change are stamps. They come last and are never taken back, so they pass write() by.
 void Store::stamp(const Topic& topic, std::optional<Stamp> stamp) {
-  const std::string name = static_cast<char>(topic.kind) + topic.name;
-  if (stamp) return put(Row::stamp, name, *stamp);
-  if (stamps_.contains(topic)) erase(Row::stamp, name);
+  const auto before = remember(topic, stamp);
+  if (!before && !stamp) return;
+  const std::string key = key_of(Row::stamp, stamp_name(topic));
+  if (before) state.rows.remove(element(table::records, key, codec::encode(*before).view()));
+  if (!stamp) return txn_->erase(table::records, key);
+  Bytes row = codec::encode(*stamp);
+  state.rows.add(element(table::records, key, row.view()));
+  txn_->put(table::records, key, std::move(row));
 }
 
 void Store::stamp_keys() {
@@ -279,17 +315,37 @@ std::optional<Entry> Store::entry(std::string_view key) const {
 }
 
 std::uint64_t Store::entries(std::string_view prefix, const std::function<void(Entry&&)>& visit) const {
-  std::uint64_t index = state.floor;
-  scan(*engine_, table::entries, prefix, [&](std::string_view key, std::string_view row) {
-    Entry found = *record_in<Entry>(Bytes::copy(row));
-    found.key = key;
-    index = std::max(index, found.index.modify);
-    visit(std::move(found));
-  });
-  for (auto grave = stamps_.lower_bound({Topic::Kind::key, std::string(prefix)});
-       grave != stamps_.end() && grave->first.name.starts_with(prefix); ++grave)
-    index = std::max(index, grave->second.index);
-  return index;
+  Walk walk{std::string(prefix)};
+  step(walk, SIZE_MAX, visit);
+  return walk.index;
+}
+
+// A snapshot costs the engine something, so only a walk that needs a second step takes one.
+bool Store::step(Walk& walk, std::size_t bytes, const std::function<void(Entry&&)>& visit) const {
+  constexpr std::size_t of_a_row = 256;  // what it costs beside its bytes
+  if (!walk.state) {
+    walk.next = walk.prefix;
+    walk.index = state.floor;
+    for (auto grave = key_stamps_.lower_bound(walk.prefix);
+         grave != key_stamps_.end() && grave->first.starts_with(walk.prefix); ++grave)
+      walk.index = std::max(walk.index, grave->second.index);
+  }
+  {
+    const auto row = walk.state ? walk.state->cursor(table::entries) : engine_->cursor(table::entries);
+    const auto within = [&] { return row->valid() && row->key().starts_with(walk.prefix); };
+    std::size_t spent = 0;
+    for (row->seek(walk.next); within() && spent < bytes; row->next()) {
+      spent += of_a_row + row->key().size() + row->value().size();
+      Entry found = *record_in<Entry>(Bytes::copy(row->value()));
+      found.key = row->key();
+      walk.index = std::max(walk.index, found.index.modify);
+      visit(std::move(found));
+    }
+    if (!within()) return true;
+    walk.next = row->key();
+  }
+  if (!walk.state) walk.state = engine_->snapshot();
+  return false;
 }
 
 Names Store::locks_of(std::string_view session) const {
@@ -327,6 +383,10 @@ bool Store::runs(Due due, std::string_view subject) const {
   return timers_.contains(timer_name(due, subject));
 }
 
+Duration Store::until_next_timer() const {
+  return by_begin_.empty() && !by_expiry_.empty() ? by_expiry_.begin()->first - state.log_time : Duration();
+}
+
 void Store::begin_timers() {
   while (!by_begin_.empty() && by_begin_.begin()->first <= state.ticks) {
     const std::string name(by_begin_.begin()->second);
@@ -346,8 +406,12 @@ std::uint64_t Store::index(const Topic& topic) const {
   if (topic.kind == Topic::Kind::any || topic.kind == Topic::Kind::check) return state.index;
   if (topic.kind < Topic::Kind::node) return state.last.contains(topic.kind) ? state.last.at(topic.kind) : 1;
   if (topic.kind == Topic::Kind::prefix) return entries(topic.name, [](Entry&&) {});
-  if (const auto found = stamps_.find(topic); found != stamps_.end()) return found->second.index;
-  const auto there = topic.kind == Topic::Kind::key ? entry(topic.name) : std::nullopt;
+  if (topic.kind != Topic::Kind::key) {
+    const auto found = stamps_.find(stamp_name(topic));
+    return found != stamps_.end() ? found->second.index : state.floor;
+  }
+  if (const auto grave = key_stamps_.find(topic.name); grave != key_stamps_.end()) return grave->second.index;
+  const auto there = entry(topic.name);
   return there ? there->index.modify : state.floor;
 }
 

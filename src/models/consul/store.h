@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 #include "core/codec.h"
@@ -56,7 +57,9 @@ struct Timer {
 };
 BOOST_DESCRIBE_STRUCT(Timer, (), (length, begins_with, expiry))
 
-struct Stamp {  // the index of a topic with a name; of a key only while it is gone
+// The index of a topic with a name; of a key only while it is gone. It can get no more fields: its row is
+// encoded again from memory when it leaves the state's hash.
+struct Stamp {
   std::uint64_t index = 0;
   bool gone = false;  // it is a grave
 };
@@ -100,6 +103,7 @@ class Store {
 
   [[nodiscard]] std::optional<Entry> entry(std::string_view key) const;
   std::uint64_t entries(std::string_view prefix, const std::function<void(Entry&&)>& visit) const;
+  bool step(Walk& walk, std::size_t bytes, const std::function<void(Entry&&)>& visit) const;
   [[nodiscard]] Names locks_of(std::string_view session) const;
   void put_entry(Entry entry, const std::string& holder_before);
   void erase_entry(const std::string& key, const std::string& holder);
@@ -108,6 +112,7 @@ class Store {
   void stop(Due due, std::string_view subject);
   [[nodiscard]] bool runs(Due due, std::string_view subject) const;
   [[nodiscard]] bool has_timers() const { return !timers_.empty(); }
+  [[nodiscard]] Duration until_next_timer() const;  // 0: one waits to begin
   void begin_timers();
   [[nodiscard]] std::optional<std::pair<Due, std::string>> take_expired();
 
@@ -126,8 +131,10 @@ class Store {
   };
   [[nodiscard]] static std::string key_of(Row row, std::string_view name);
   void write(storage::Table table, std::string key, const std::optional<Bytes>& value);
+  [[nodiscard]] bool may_have(std::string_view key) const;  // in table::records; false spares the read
   void follow(std::string_view key, const std::optional<Bytes>& value);  // a row of table::records
   void follow_directory(Row row, const std::string& name, const std::optional<Bytes>& value);
+  std::optional<Stamp> remember(const Topic& topic, std::optional<Stamp> stamp);  // returns the one before
   void stamp(const Topic& topic, std::optional<Stamp> stamp);
   void stamp_keys();
   void clear_graves();
@@ -136,7 +143,8 @@ class Store {
   storage::Engine* engine_ = nullptr;
   storage::Transaction* txn_ = nullptr;
   State saved_;
-  std::map<Topic, Stamp> stamps_;
+  std::map<std::string, Stamp> key_stamps_;        // in order, for prefixes
+  std::unordered_map<std::string, Stamp> stamps_;  // of other topics, by their rows' names
   std::set<std::pair<std::uint64_t, Topic>> graves_;
   std::map<std::string, Timer, std::less<>> timers_;
   std::set<std::pair<std::uint64_t, std::string_view>> by_begin_;

@@ -53,10 +53,13 @@ std::size_t Watches::size() const { return registry_->all.size(); }
 void Watches::tell(std::span<const Topic> changed) {
   if (registry_->all.empty()) return;
   Registry::Due due;
+  const Topic anything;
+  Registry::Due of_all;
+  registry_->collect(anything, anything, of_all);
   std::string_view last_key;
   for (const Topic& topic : changed) {
     registry_->collect(topic, topic, due);
-    registry_->collect({}, topic, due);
+    for (const auto& each : of_all) due.emplace_back(each.first, &topic);
     if (topic.kind != Topic::Kind::key) continue;
     for (const auto& [length, watches] : registry_->prefix_lengths) {
       if (length > topic.name.size()) break;

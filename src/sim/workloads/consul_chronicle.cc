@@ -78,6 +78,7 @@ void ConsulChronicle::committed(const Bytes& command, Moment now, std::optional<
   }
   record();
   book(decoded->operation, consul::decode_result(result));
+  judge_nodes();
   judge_sessions(decoded->operation);
   judge_state();
 }
@@ -124,9 +125,14 @@ void ConsulChronicle::book(const consul::Operation& operation, const consul::Res
   if (const auto* added = std::get_if<consul::Register>(&operation)) {
     if (added->service) instances_.emplace(added->node.name, added->service->id);
   } else if (const auto* gone = std::get_if<consul::Deregister>(&operation)) {
-    std::erase_if(instances_, [gone](const auto& each) {
-      return each.first == gone->node && (gone->service_id.empty() || each.second == gone->service_id);
-    });
+    gone->service_id.empty() ? forget_node(gone->node)
+                             : void(instances_.erase({gone->node, gone->service_id}));
+  } else if (const auto* join = std::get_if<consul::Join>(&operation)) {
+    agents_[join->node.name] = {true, join->ttl, now_, time_.ticks + 2};
+  } else if (const auto* verdict = std::get_if<consul::NodeHealth>(&operation)) {
+    if (!agents_.contains(verdict->node)) return;
+    agents_[verdict->node].alive = verdict->liveness == consul::Liveness::alive;
+    if (verdict->liveness == consul::Liveness::left) forget_node(verdict->node);
   } else if (const auto* create = std::get_if<consul::CreateSession>(&operation)) {
     leases_[create->session.id] = {create->session, now_, time_.ticks + 2};
   } else if (const auto* renew = std::get_if<consul::RenewSession>(&operation)) {
@@ -142,6 +148,26 @@ void ConsulChronicle::book(const consul::Operation& operation, const consul::Res
   }
 }
 
+void ConsulChronicle::forget_node(const std::string& node) {
+  std::erase_if(instances_, [&node](const auto& each) { return each.first == node; });
+  agents_.erase(node);
+}
+
+void ConsulChronicle::judge_nodes() {
+  for (auto& [name, agent] : agents_) {
+    if (agent.begins_with != 0 && agent.begins_with <= time_.ticks)
+      agent.begins_with = 0, agent.begun = time_.log_time;
+    if (agent.ttl > 0s && agent.begins_with == 0 && time_.log_time - agent.begun >= agent.ttl) {
+      if (!has_passed(agent.ttl, agent.heard)) fail_("node", name + " has failed before its TTL was over");
+      agent = {.alive = false};
+    }
+    const consul::Host* host = model_.catalog().host(name);
+    const consul::Check* health = host != nullptr ? host->check(consul::serf_health) : nullptr;
+    if (health == nullptr || (health->status == consul::Status::passing) != agent.alive)
+      fail_("node", fmt::format("{} is not shown as {}", name, agent.alive ? "alive" : "failed"));
+  }
+}
+
 void ConsulChronicle::judge_sessions(const consul::Operation& operation) {
   const auto* removal = std::get_if<consul::Remove>(&operation);
   for (auto at = leases_.begin(); at != leases_.end();) {
@@ -151,11 +177,12 @@ void ConsulChronicle::judge_sessions(const consul::Operation& operation) {
     if (lease.begins_with != 0 && lease.begins_with <= time_.ticks)
       lease.begins_with = 0, lease.begun = time_.log_time;
     const consul::Host* host = model_.catalog().host(session.node);
-    const bool must_end =
-        (removal != nullptr && removal->id == id) || host == nullptr ||
-        std::ranges::any_of(session.service_checks, [host](const std::string& check) {
-          return host->check(check) == nullptr || host->check(check)->status == consul::Status::critical;
-        });
+    const auto fails = [host](const std::string& check) {
+      return host->check(check) == nullptr || host->check(check)->status == consul::Status::critical;
+    };
+    const bool must_end = (removal != nullptr && removal->id == id) || host == nullptr ||
+                          std::ranges::any_of(session.service_checks, fails) ||
+                          std::ranges::any_of(session.node_checks, fails);
     if (model_.directory().sessions.contains(id)) {
       if (must_end || (lease.begins_with == 0 && time_.log_time - lease.begun >= 2 * session.ttl))
         fail_("session", id + " has not ended");

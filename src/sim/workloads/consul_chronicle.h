@@ -3,6 +3,7 @@
 //
 //   catalog   it holds the instances that were registered and not deregistered
 //   index     that of a topic is at least 1, never falls, and rises when the topic changes
+//   node      its serfHealth is its last verdict, until the TTL of its last Join is over
 //   session   it lasts twice its TTL from its last renewal, and no longer in log time
 //   lock      it has one holder, which lives; nobody gets it during its lock delay
 #pragma once
@@ -51,6 +52,13 @@ class ConsulChronicle {
     std::uint64_t begins_with = 0;  // a tick
     Duration begun{};               // in log time
   };
+  struct Agent {
+    bool alive = true;
+    Duration ttl{};  // 0: none runs
+    Moment heard{};
+    std::uint64_t begins_with = 0;  // as of a lease
+    Duration begun{};
+  };
   struct Delay {
     Moment since{};
     Duration length{};
@@ -58,6 +66,8 @@ class ConsulChronicle {
   void record();
   void book(const models::consul::Operation& operation, const models::consul::Result& result);
   void book_key(const models::consul::KeyOp& op, bool done);
+  void forget_node(const std::string& node);
+  void judge_nodes();
   void judge_sessions(const models::consul::Operation& operation);
   void judge_state();
   [[nodiscard]] bool has_passed(Duration length, Moment since) const;
@@ -76,6 +86,7 @@ class ConsulChronicle {
     models::ClockReading last_tick;
   } time_;
   std::set<std::pair<std::string, std::string>> instances_;  // node, id
+  std::map<std::string, Agent> agents_;
   std::map<std::string, Lease> leases_;
   std::map<std::string, std::string> holders_;  // by key
   std::map<std::string, Delay> delays_;

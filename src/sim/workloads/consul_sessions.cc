@@ -100,6 +100,11 @@ class ConsulSessions final : public Companion {
   void look(Client& client) {
     if (!client.node->keyspace().settled()) return;
     const consul::ConsulModel& model = model_of(client);
+    std::size_t held = 0;
+    for (const Client& each : clients_)
+      held += each.node == client.node && attached(each) ? each.watched.size() : 0;
+    if (model.watches() != held)
+      fail("watch", fmt::format("a node keeps {} watches for {}", model.watches(), held));
     for (std::size_t i = 0; i < client.watched.size(); ++i) {
       Watched& watched = client.watched[i];
       ConsulChronicle::Shown shown = ConsulChronicle::shown(model, ConsulChronicle::topics()[i]);
@@ -157,6 +162,10 @@ class ConsulSessions final : public Companion {
     const std::string node = one_of(rng, "n", 2);
     const std::string id = one_of(rng, "i", 3);  // of an instance, and of its check
     const std::uint64_t choice = rng.below(100);
+    if (choice < 3)
+      return consul::Join{.node = {.name = node, .address = "10.0.0.0", .agent = NodeId(1)},
+                          .ttl = rng.chance(0.5) ? 0s : some_time(rng)};
+    if (choice < 4) return consul::NodeHealth{node, static_cast<consul::Liveness>(rng.below(3))};
     if (choice < 15) {
       consul::Register change{.node = {.name = node, .address = one_of(rng, "10.0.0.", 2)}};
       change.service = consul::Service{.id = id, .name = one_of(rng, "s", 3)};
@@ -172,6 +181,7 @@ class ConsulSessions final : public Companion {
     if (client.session.empty()) {
       consul::Session session{.id = client.session = "x" + std::to_string(++sessions_), .node = node};
       if (rng.chance(0.3)) session.service_checks = {id};
+      if (rng.chance(0.2)) session.node_checks = {std::string(consul::serf_health)};
       session.lock_delay = rng.chance(0.5) ? 0s : some_time(rng);
       session.deletes = rng.chance(0.3);
       session.ttl = some_time(rng);
