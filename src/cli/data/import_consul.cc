@@ -103,7 +103,9 @@ void add_consul_import(Command& command) {
 
 int save_consul_snapshot(const Command& command, const std::string& token, const std::string& path) {
   const std::string all =
-      Agents(command, token).ask({.method = "GET", .target = "/v1/snapshot", .wait = 1h}).body;
+      Agents(command, token)
+          .ask({.method = "GET", .target = "/v1/snapshot", .wait = 1h, .most_bytes = SIZE_MAX})
+          .body;
   const std::size_t rows = all.size() - std::min<std::size_t>(all.size(), storage::seal_bytes);
   storage::Sha256 hash;
   hash.add(std::string_view(all).substr(0, rows));

@@ -21,7 +21,7 @@ class ConsulProbe final : public DevProbe {
 
   // A node counts as up once it is in the catalog.
   std::optional<Sighting> ask() override try {
-    const auto answer = api::checks::fetch(request_, tls_, 200ms, 400ms);
+    const auto answer = api::checks::fetch(request_, {tls_, 200ms, 400ms, 1U << 20U});
     if (!answer) return std::nullopt;
     const auto self = boost::json::parse(answer->body);
     const auto stat = [&self](const char* part, const char* name) {

@@ -6,13 +6,32 @@
 #include <fmt/format.h>
 
 #include "cli/text/text.h"
-#include "tls/context.h"
 
 namespace quorate::cli {
 
 std::string printable(std::string_view text) {
   const bool plain = std::ranges::none_of(text, [](unsigned char c) { return c < ' ' || c == 0x7f; });
   return plain ? std::string(text) : quote(text);
+}
+
+HttpServer::HttpServer(client::Endpoint endpoint) : endpoint_(std::move(endpoint)) {
+  auto tls = api::checks::for_http1(endpoint_.tls);  // the command's was made for gRPC
+  if (!tls) throw Failure{kBadArguments, tls.error()};
+  endpoint_.tls = *std::move(tls);
+}
+
+std::expected<api::checks::HttpResponse, api::checks::Unanswered> HttpServer::ask(const AgentCall& call,
+                                                                                  Duration dial_timeout,
+                                                                                  Duration timeout) const {
+  const bool file = !endpoint_.path.empty();
+  auto url = api::checks::parse_url((endpoint_.tls ? "https://" : "http://") +
+                                    (file ? "localhost" : endpoint_.authority()) + call.target);
+  if (!url) throw Failure{kBadArguments, name() + ": " + url.error()};
+  if (file) url->place.host = endpoint_.host;  // which the certificate names
+  api::checks::HttpRequest request{call.method, std::move(*url), {}, call.body};
+  if (!call.token.empty()) request.headers.emplace_back("X-Consul-Token", call.token);
+  return api::checks::fetch(request, {endpoint_.tls, dial_timeout, timeout + call.wait + call.wait / 16,
+                                      call.most_bytes, endpoint_.path});
 }
 
 Agents::Agents(const Command& command, std::string token)
@@ -23,34 +42,14 @@ Agents::Agents(const Command& command, std::string token)
     throw Failure{kBadArguments, "Consul's model has tokens, and no users: use --token instead of --user"};
   const char* usual = std::getenv("CONSUL_HTTP_ADDR");
   const bool from_environment = usual != nullptr && *usual != '\0' && !command.endpoints_chosen();
-  endpoints_ = from_environment ? command.endpoints(usual) : command.endpoints_of("consul");
-  std::shared_ptr<tls::Context> for_http1;
-  for (auto& endpoint : endpoints_) {
-    if (!endpoint.path.empty())
-      throw Failure{kBadArguments, "This verb can not use a Unix socket: " + endpoint.text};
-    if (!endpoint.tls) continue;
-    if (!for_http1) {
-      auto settings = endpoint.tls->settings();
-      settings.alpn = {"http/1.1"};
-      auto opened = tls::Context::open(tls::Side::client, std::move(settings));
-      if (!opened) throw Failure{kBadArguments, opened.error()};
-      for_http1 = std::move(*opened);
-    }
-    endpoint.tls = for_http1;
-  }
+  for (auto& endpoint : from_environment ? command.endpoints(usual) : command.endpoints_of("consul"))
+    servers_.emplace_back(std::move(endpoint));
 }
 
-std::expected<Agents::Answer, api::checks::Unanswered> Agents::ask_current(const AgentCall& call) const {
-  const auto& endpoint = endpoints_[current_];
-  auto url =
-      api::checks::parse_url((endpoint.tls ? "https://" : "http://") + endpoint.authority() + call.target);
-  if (!url) throw Failure{kBadArguments, endpoint.text + ": " + url.error()};
-  api::checks::HttpRequest request{call.method, std::move(*url), {}, call.body};
-  if (const auto& token = call.token.empty() ? token_ : call.token; !token.empty())
-    request.headers.emplace_back("X-Consul-Token", token);
-  auto answer =
-      api::checks::fetch(request, endpoint.tls, dial_timeout_, timeout_ + call.wait + call.wait / 16);
-  if (!answer) answer.error().why = endpoint.text + ": " + answer.error().why;
+std::expected<Agents::Answer, api::checks::Unanswered> Agents::ask_current(AgentCall call) const {
+  if (call.token.empty()) call.token = token_;
+  auto answer = servers_[current_].ask(call, dial_timeout_, timeout_);
+  if (!answer) answer.error().why = current() + ": " + answer.error().why;
   return answer;
 }
 

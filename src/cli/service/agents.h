@@ -1,4 +1,4 @@
-// The nodes of a keyspace with Consul's model, as a verb talks to them.
+// Servers of HTTP/1.1 as a verb talks to them: one, and the nodes of a keyspace with Consul's model.
 #pragma once
 
 #include <cstddef>
@@ -15,8 +15,22 @@ struct AgentCall {
   std::string method;
   std::string target;
   std::string body = {};
-  std::string token = {};  // empty: that of the command line
-  Duration wait{};         // of a blocking query
+  std::string token = {};                // empty: that of the command line
+  Duration wait{};                       // of a blocking query
+  std::size_t most_bytes = 256U << 20U;  // of the answer
+};
+
+class HttpServer {
+ public:
+  explicit HttpServer(client::Endpoint endpoint);  // throws Failure
+
+  [[nodiscard]] const std::string& name() const { return endpoint_.text; }
+  [[nodiscard]] std::expected<api::checks::HttpResponse, api::checks::Unanswered> ask(const AgentCall& call,
+                                                                                      Duration dial_timeout,
+                                                                                      Duration timeout) const;
+
+ private:
+  client::Endpoint endpoint_;
 };
 
 class Agents {
@@ -25,18 +39,18 @@ class Agents {
 
   Agents(const Command& command, std::string token);
 
-  [[nodiscard]] std::size_t size() const { return endpoints_.size(); }
-  [[nodiscard]] const std::string& current() const { return endpoints_[current_].text; }
+  [[nodiscard]] std::size_t size() const { return servers_.size(); }
+  [[nodiscard]] const std::string& current() const { return servers_[current_].name(); }
   void next() { current_ = (current_ + 1) % size(); }
 
   // At the current node alone. The error names it.
-  [[nodiscard]] std::expected<Answer, api::checks::Unanswered> ask_current(const AgentCall& call) const;
+  [[nodiscard]] std::expected<Answer, api::checks::Unanswered> ask_current(AgentCall call) const;
   // At the first node that answers; a write is not sent twice. Throws Failure unless the status is 200.
   Answer ask(const AgentCall& call);
   [[nodiscard]] Failure refusal(const Answer& answer) const;
 
  private:
-  std::vector<client::Endpoint> endpoints_;
+  std::vector<HttpServer> servers_;
   std::size_t current_ = 0;
   std::string token_;
   Duration dial_timeout_;

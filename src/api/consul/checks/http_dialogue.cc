@@ -144,6 +144,8 @@ bool HttpDialogue::ends_by_hang_up() {
          !parser_->content_length();
 }
 
+std::size_t HttpDialogue::body_bytes() const { return parser_->response.body.size(); }
+
 HttpResponse HttpDialogue::response() {
   keep_end(0);
   return std::move(parser_->response);

@@ -39,7 +39,8 @@ class HttpDialogue final : public Dialogue {
   Over hear(std::string_view heard, std::string& reply) override;
   bool ends_by_hang_up() override;
   [[nodiscard]] bool asked() const { return request_.empty(); }
-  [[nodiscard]] HttpResponse response();  // once it is over
+  [[nodiscard]] std::size_t body_bytes() const;  // that are kept so far
+  [[nodiscard]] HttpResponse response();         // once it is over
 
  private:
   struct Parser;
