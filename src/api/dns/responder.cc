@@ -21,8 +21,14 @@ Type type_of(std::string_view address) { return address.size() == 4 ? Type::a : 
 
 class Responder::Answer {
  public:
-  Answer(Responder& responder, const catalog::Authorizer& rights, Response& response, std::size_t most)
-      : responder_(responder), zone_(responder.zone_), rights_(rights), response_(response), most_(most) {}
+  Answer(Responder& responder, const catalog::Authorizer& rights, Response& response, std::size_t most,
+         std::string_view agent)
+      : responder_(responder),
+        zone_(responder.zone_),
+        rights_(rights),
+        response_(response),
+        most_(most),
+        agent_(agent) {}
 
   void write(const Request& request) {
     const Meaning meaning = zone_.meaning(request.name);
@@ -75,8 +81,8 @@ class Responder::Answer {
   }
 
   void name_servers(std::string_view owner) {
-    const auto roster =
-        responder_.rosters_.find({Meaning::Kind::service, std::string(catalog::server_service)}, rights_);
+    const auto roster = responder_.rosters_.find(
+        {Meaning::Kind::service, std::string(catalog::server_service)}, rights_, agent_);
     if (!roster) return;
     std::vector<const Target*> servers;
     for (std::size_t i = 0; i < std::min(kNameServers, roster->srv.targets.size()); ++i) {
@@ -153,7 +159,7 @@ class Responder::Answer {
   }
 
   bool of_service(const Meaning& meaning, std::string_view owner, Type type, Section section) {
-    const auto roster = responder_.rosters_.find(meaning, rights_);
+    const auto roster = responder_.rosters_.find(meaning, rights_, agent_);
     if (!roster) return ends_a_tag(meaning);
     if (type == Type::srv) {
       services(*roster, owner);
@@ -217,6 +223,7 @@ class Responder::Answer {
   const catalog::Authorizer& rights_;
   Response& response_;
   const std::size_t most_;  // instances
+  const std::string_view agent_;
   const std::uint32_t node_ttl_ = ttl_seconds(responder_.settings_.node_ttl);
   std::vector<Name> followed_;
   bool left_out_ = false;    // some instances
@@ -230,7 +237,7 @@ Responder::Responder(const catalog::ConsulModel& model, Settings settings, std::
       rosters_(model, settings_, zone_),
       rng_(seed) {}
 
-bool Responder::respond(std::string_view packet, Over over, std::string& out) {
+bool Responder::respond(std::string_view packet, Over over, std::string& out, std::string_view agent) {
   const auto request = parse_request(packet);
   if (!request) return false;
   ++queries_;
@@ -246,7 +253,9 @@ bool Responder::respond(std::string_view packet, Over over, std::string& out) {
     response.finish(Rcode::server_failure, false, false);
   } else {
     const bool few = limit == kPlainUdp && settings_.udp_answer_limit != 0;
-    Answer(*this, *rights, response, few ? settings_.udp_answer_limit : SIZE_MAX).write(*request);
+    Answer(*this, *rights, response, few ? settings_.udp_answer_limit : SIZE_MAX,
+           agent.empty() ? settings_.node : agent)
+        .write(*request);
   }
   return true;
 }

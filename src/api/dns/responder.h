@@ -9,8 +9,6 @@
 
 namespace quorate::api::dns {
 
-enum class Over : std::uint8_t { udp, tcp };
-
 class Responder {
  public:
   Responder(const models::consul::ConsulModel& model, Settings settings, std::uint64_t seed);
@@ -18,8 +16,9 @@ class Responder {
   Responder& operator=(const Responder&) = delete;
 
   // Replaces `out`. False: the packet gets no answer.
-  [[nodiscard]] bool respond(std::string_view packet, Over over, std::string& out);
-  [[nodiscard]] const Zone& zone() const { return zone_; }
+  // `agent`: the node that was asked, if it is not this one.
+  [[nodiscard]] bool respond(std::string_view packet, Over over, std::string& out,
+                             std::string_view agent = {});
   [[nodiscard]] std::uint64_t queries() const { return queries_; }
 
  private:

@@ -95,7 +95,8 @@ Duration Rosters::ttl_of(const std::string& service) const {
   return best.second;
 }
 
-Rosters::Kept Rosters::make(const Meaning& meaning, const catalog::Authorizer& rights) const {
+Rosters::Kept Rosters::make(const Meaning& meaning, const catalog::Authorizer& rights,
+                            std::string_view agent) const {
   Kept made{{catalog::Topic::Kind::health, meaning.subject}, 0, nullptr};
   std::optional<Duration> ttl;
   if (meaning.kind == Meaning::Kind::service) {
@@ -107,11 +108,11 @@ Rosters::Kept Rosters::make(const Meaning& meaning, const catalog::Authorizer& r
     });
     made.roster = roster_of(instances, "", {});
   } else {
-    const catalog::Asker asker{settings_.node, settings_.datacenter, settings_.caller};
+    const catalog::Asker asker{std::string(agent), settings_.datacenter, settings_.caller};
     if (const auto query = catalog::resolve(model_, meaning.subject, asker)) {
       made.topic.name = catalog::lower(query->service);
       auto instances = catalog::execute(model_, *query, asker);
-      const std::string_view near = query->near == "_agent" ? settings_.node : query->near;
+      const std::string_view near = query->near == "_agent" ? agent : query->near;
       std::ranges::partition(instances,
                              [&](const auto* each) { return catalog::same_name(each->node().name, near); });
       made.roster = roster_of(instances, near, query->ignore_check_ids);
@@ -129,7 +130,8 @@ std::uint64_t Rosters::index_of(const Meaning& meaning, const catalog::Topic& to
          (meaning.kind == Meaning::Kind::query ? model_.index({catalog::Topic::Kind::queries}) : 0);
 }
 
-std::shared_ptr<Roster> Rosters::find(const Meaning& meaning, const catalog::Authorizer& rights) {
+std::shared_ptr<Roster> Rosters::find(const Meaning& meaning, const catalog::Authorizer& rights,
+                                      std::string_view agent) {
   if (meaning.kind == Meaning::Kind::service && model_.catalog().offer(meaning.subject) == nullptr)
     return nullptr;
   // Clients choose the names, so what is kept needs a bound.
@@ -138,12 +140,14 @@ std::shared_ptr<Roster> Rosters::find(const Meaning& meaning, const catalog::Aut
     weight_ = 0;
   }
   std::string key{static_cast<char>(meaning.kind), static_cast<char>(meaning.tag.size())};
-  const auto [place, fresh] = kept_.try_emplace(key.append(meaning.tag).append(meaning.subject));
+  key.append(meaning.tag);
+  if (meaning.kind == Meaning::Kind::query) key.append(agent).push_back('\0');  // it may put that node first
+  const auto [place, fresh] = kept_.try_emplace(key.append(meaning.subject));
   Kept& kept = place->second;
   if (!fresh && kept.index == index_of(meaning, kept.topic)) return kept.roster;
   const auto weight = [&] { return 1 + (kept.roster ? kept.roster->targets.size() : 0); };
   if (!fresh) weight_ -= weight();
-  kept = make(meaning, rights);
+  kept = make(meaning, rights, agent);
   weight_ += weight();
   return kept.roster;
 }

@@ -50,8 +50,8 @@ class Rosters {
       : model_(model), settings_(settings), zone_(zone) {}
 
   // Of a service or a query. Null: it has no healthy instance.
-  [[nodiscard]] std::shared_ptr<Roster> find(const Meaning& meaning,
-                                             const models::consul::Authorizer& rights);
+  [[nodiscard]] std::shared_ptr<Roster> find(const Meaning& meaning, const models::consul::Authorizer& rights,
+                                             std::string_view agent);
 
  private:
   struct Kept {
@@ -59,7 +59,8 @@ class Rosters {
     std::uint64_t index = 0;
     std::shared_ptr<Roster> roster;
   };
-  [[nodiscard]] Kept make(const Meaning& meaning, const models::consul::Authorizer& rights) const;
+  [[nodiscard]] Kept make(const Meaning& meaning, const models::consul::Authorizer& rights,
+                          std::string_view agent) const;
   [[nodiscard]] std::shared_ptr<Roster> roster_of(
       const std::vector<const models::consul::Instance*>& instances, std::string_view near,
       const models::consul::Names& ignored) const;

@@ -13,8 +13,7 @@ namespace {
 // Messages behind their lengths (RFC 7766 §8). They are answered as the client takes the answers.
 class TcpSession final : public http::Session {
  public:
-  TcpSession(Responder& responder, http::Connection& connection)
-      : responder_(responder), connection_(connection) {}
+  TcpSession(Source& source, http::Connection& connection) : source_(source), connection_(connection) {}
 
   bool received(std::string_view data) override {
     input_ += data;
@@ -25,16 +24,21 @@ class TcpSession final : public http::Session {
   bool produce(std::string& out, std::size_t about) override {
     std::string_view rest = input_;
     std::string response;
-    for (int turn = 0; out.size() < about && first(rest); ++turn) {
+    out += std::exchange(*forwarded_, {});
+    for (int turn = 0; out.size() < about && !awaiting_ && first(rest); ++turn) {
       if (turn == kMostInATurn) {
         connection_.flush_soon();
         break;
       }
       const auto request = *first(rest);
-      if (!responder_.respond(request, Over::tcp, response)) return false;
+      rest.remove_prefix(2 + request.size());
+      if (!source_.responder) {
+        if (!forward(request)) return false;
+        continue;
+      }
+      if (!source_.responder->respond(request, Over::tcp, response)) return false;
       append16(out, response.size());
       out += response;
-      rest.remove_prefix(2 + request.size());
     }
     input_.erase(0, input_.size() - rest.size());
     if (input_.size() <= kMostWaiting && std::exchange(paused_, false))
@@ -42,7 +46,7 @@ class TcpSession final : public http::Session {
     return true;
   }
   [[nodiscard]] bool over() const override { return ending_ && idle(); }
-  [[nodiscard]] bool idle() const override { return !first(input_); }
+  [[nodiscard]] bool idle() const override { return !first(input_) && !awaiting_ && forwarded_->empty(); }
   [[nodiscard]] bool reading_head() const override { return !input_.empty() && idle(); }
   void tick(http::Clock::time_point) override {}
   void begin_shutdown() override { ending_ = true; }
@@ -59,9 +63,23 @@ class TcpSession final : public http::Session {
     return bytes.size() - 2 >= size ? std::optional(bytes.substr(2, size)) : std::nullopt;
   }
 
-  Responder& responder_;
+  bool forward(std::string_view request) {
+    awaiting_ = true;
+    return source_.ask(request, Over::tcp,
+                       [this, alive = std::weak_ptr(forwarded_)](std::string_view response) {
+                         if (alive.expired()) return;
+                         awaiting_ = false;
+                         append16(*forwarded_, response.size());
+                         *forwarded_ += response;
+                         connection_.flush_soon();
+                       });
+  }
+
+  Source& source_;
   http::Connection& connection_;
   std::string input_;
+  std::shared_ptr<std::string> forwarded_ = std::make_shared<std::string>();  // another node's response
+  bool awaiting_ = false;
   bool paused_ = false;
   bool ending_ = false;
 };
@@ -70,9 +88,7 @@ class TcpSession final : public http::Session {
 
 // As a handler it only keeps the accounts of its listeners, which speak no HTTP.
 struct Server::Impl final : http::Handler {
-  Impl(boost::asio::io_context& reactor, const models::consul::ConsulModel& model, Settings settings,
-       http::Limits its_limits)
-      : io(reactor), responder(model, std::move(settings), std::random_device()()), limits(its_limits) {
+  Impl(boost::asio::io_context& reactor, http::Limits its_limits) : io(reactor), limits(its_limits) {
     limits.idle_timeout = std::chrono::seconds(30);
     limits.configurable = false;
     backlog->limit = 64U << 20U;
@@ -80,7 +96,8 @@ struct Server::Impl final : http::Handler {
   void handle(http::Exchange& exchange) override { exchange.abort(); }
 
   boost::asio::io_context& io;
-  Responder responder;
+  Source source;
+  std::string objection;
   http::Limits limits;
   std::vector<std::shared_ptr<UdpPort>> udp;
   std::vector<std::unique_ptr<http::Listener>> tcp;
@@ -88,35 +105,52 @@ struct Server::Impl final : http::Handler {
 
 Server::Server(boost::asio::io_context& io, const models::consul::ConsulModel& model, Settings settings,
                http::Limits limits)
-    : impl_(std::make_unique<Impl>(io, model, std::move(settings), limits)) {}
+    : impl_(std::make_unique<Impl>(io, limits)) {
+  impl_->objection = objection(settings);
+  impl_->source.responder.emplace(model, std::move(settings), std::random_device()());
+}
+
+Server::Server(boost::asio::io_context& io, Forward forward, http::Limits limits)
+    : impl_(std::make_unique<Impl>(io, limits)) {
+  impl_->source.forward = std::move(forward);
+}
+
 Server::~Server() = default;
 
+std::string Server::objection(const Settings& settings) {
+  if (Zone(settings).valid()) return {};
+  return "the domain and the datacenter must make a name in DNS: letters, digits, '-' and '_', and dots only "
+         "in the domain";
+}
+
 std::expected<std::uint16_t, std::string> Server::listen(const std::string& host, std::uint16_t port) {
-  if (!impl_->responder.zone().valid()) {
-    return std::unexpected(
-        "the domain and the datacenter must make a name in DNS: letters, digits, '-' and '_', and dots only "
-        "in "
-        "the domain");
-  }
+  if (!impl_->objection.empty()) return std::unexpected(impl_->objection);
   for (int attempt = 1;; ++attempt) {  // a port that is free for TCP may be taken for UDP
     auto acceptor = net::open_acceptor(impl_->io, host == "localhost" ? "127.0.0.1" : host, port);
     if (!acceptor) return std::unexpected(acceptor.error());
     const auto where = acceptor->local_endpoint();
-    auto udp = std::make_shared<UdpPort>(impl_->io, impl_->responder);
+    auto udp = std::make_shared<UdpPort>(impl_->io, impl_->source);
     if (const auto bound = udp->listen({where.address(), where.port()}); !bound) {
       if (port == 0 && attempt < 16) continue;
       return std::unexpected("cannot listen on " + net::to_string(where) + " for UDP: " + bound.error());
     }
     impl_->udp.push_back(std::move(udp));
     auto& tcp = impl_->tcp.emplace_back(std::make_unique<http::Listener>(impl_->io, *impl_, impl_->limits));
-    tcp->speak([&responder = impl_->responder](http::Connection& connection) {
-      return std::make_unique<TcpSession>(responder, connection);
+    tcp->speak([&source = impl_->source](http::Connection& connection) {
+      return std::make_unique<TcpSession>(source, connection);
     });
     tcp->listen(std::move(*acceptor));
     return where.port();
   }
 }
 
-std::uint64_t Server::queries() const { return impl_->responder.queries(); }
+std::uint64_t Server::queries() const { return impl_->source.responder->queries(); }
+
+std::string Server::respond(std::string_view packet, Over over, std::string_view agent) {
+  std::string response;
+  return impl_->objection.empty() && impl_->source.responder->respond(packet, over, response, agent)
+             ? response
+             : "";
+}
 
 }  // namespace quorate::api::dns

@@ -2,14 +2,23 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "core/time.h"
 #include "models/consul/authorizer.h"
 
 namespace quorate::api::dns {
+
+enum class Over : std::uint8_t { udp, tcp };
+
+// Asks a node that has the catalog. `answered` is called once, and not from within; empty: no node answers.
+using Answered = std::function<void(std::string_view response)>;
+using Forward = std::function<void(std::string_view packet, Over over, Answered answered)>;
 
 struct Settings {
   std::string domain = "consul";

@@ -47,6 +47,21 @@ void UdpPort::await() {
                      });
 }
 
+// The slot serves the next batch before the response is there.
+void UdpPort::forward(const Slot& slot, const mmsghdr& request) {
+  (void)source_.ask({slot.request.data(), request.msg_len}, Over::udp,
+                    [weak = weak_from_this(), peer = slot.peer, control = slot.control,
+                     message = request.msg_hdr](std::string_view response) mutable {
+                      const auto self = weak.lock();
+                      if (!self) return;
+                      iovec data{const_cast<char*>(response.data()), response.size()};
+                      message.msg_name = &peer;
+                      message.msg_control = control.data();
+                      message.msg_iov = &data;
+                      ::sendmsg(self->socket_.native_handle(), &message, MSG_DONTWAIT);
+                    });
+}
+
 void UdpPort::serve() {
   std::array<mmsghdr, kBatch> messages{};
   for (std::size_t i = 0; i < kBatch; ++i) {
@@ -64,9 +79,14 @@ void UdpPort::serve() {
   unsigned answered = 0;
   for (std::size_t i = 0; static_cast<int>(i) < received; ++i) {
     Slot& slot = slots_[i];
-    if (!responder_.respond({slot.request.data(), messages[i].msg_len}, Over::udp, slot.response)) continue;
-    slot.data = {slot.response.data(), slot.response.size()};
     forget_interface(messages[i].msg_hdr);
+    if (!source_.responder) {
+      forward(slot, messages[i]);
+      continue;
+    }
+    if (!source_.responder->respond({slot.request.data(), messages[i].msg_len}, Over::udp, slot.response))
+      continue;
+    slot.data = {slot.response.data(), slot.response.size()};
     messages[answered++] = messages[i];
   }
   // A datagram that can not be sent is lost, as on any network: its client asks again.

@@ -9,13 +9,13 @@
 #include <boost/asio/ip/udp.hpp>
 #include <sys/socket.h>
 
-#include "api/dns/responder.h"
+#include "api/dns/source.h"
 
 namespace quorate::api::dns {
 
 class UdpPort : public std::enable_shared_from_this<UdpPort> {
  public:
-  UdpPort(boost::asio::io_context& io, Responder& responder) : socket_(io), responder_(responder) {}
+  UdpPort(boost::asio::io_context& io, Source& source) : socket_(io), source_(source) {}
   // The error is the system's reason.
   [[nodiscard]] std::expected<void, std::string> listen(const boost::asio::ip::udp::endpoint& where);
 
@@ -30,9 +30,10 @@ class UdpPort : public std::enable_shared_from_this<UdpPort> {
   };
   void await();
   void serve();
+  void forward(const Slot& slot, const mmsghdr& request);
 
   boost::asio::ip::udp::socket socket_;
-  Responder& responder_;
+  Source& source_;
   std::array<Slot, kBatch> slots_;
 };
 
