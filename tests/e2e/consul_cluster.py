@@ -4,11 +4,18 @@ import json
 import ssl
 import subprocess
 import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Self
 
+import pool
+from certificates import Folder
 from cluster import QUORATE, free_port, stop, wait_for
+
+HOST = '127.0.1.1'  # of a client agent
+TLS = '[keyspace.tls]\ncertificate = "server.pem"\nkey = "server.key"\n'
 
 
 @dataclass
@@ -33,16 +40,16 @@ class Answer:
 class Agent:
     """Whoever answers Consul's API on a port of this machine."""
 
-    def __init__(self, port: int) -> None:
-        self.port = port
+    def __init__(self, port: int, host: str = '127.0.0.1') -> None:
+        self.port, self.host = port, host
         self.token = ''
         self.tls: ssl.SSLContext | None = None
 
     def send(self, method: str, path: str, body: Any = None, token: str | None = None,
              headers: dict[str, str] | None = None) -> http.client.HTTPConnection:
         """A path without a leading slash is below /v1/. Text and bytes are sent as they are, all else as JSON."""
-        connection = (http.client.HTTPSConnection('127.0.0.1', self.port, timeout=120, context=self.tls) if self.tls
-                      else http.client.HTTPConnection('127.0.0.1', self.port, timeout=120))
+        connection = (http.client.HTTPSConnection(self.host, self.port, timeout=120, context=self.tls) if self.tls
+                      else http.client.HTTPConnection(self.host, self.port, timeout=120))
         if not isinstance(body, bytes) and body is not None:
             body = (body if isinstance(body, str) else json.dumps(body)).encode()
         connection.request(method, path if path.startswith('/') else '/v1/' + path, body,
@@ -130,6 +137,15 @@ class Agents:
             wait_for(f'{node.name} to serve', node.serves, 120)
         return self.nodes
 
+    def certify(self) -> Path:
+        """Makes the files that TLS names. Returns that of their authority."""
+        folder, authority = Folder(str(self.folder)), self.folder / 'root.pem'
+        folder.authority('root')
+        folder.certificate('server', 'root', f'IP:127.0.0.1,IP:{HOST}')
+        for node in self.nodes:
+            node.tls = ssl.create_default_context(cafile=authority)
+        return authority
+
     def leader(self) -> Node:
         def find() -> Node | None:
             running = [node for node in self.nodes if node.running()]
@@ -144,3 +160,30 @@ class Agents:
     def __exit__(self, *_: object) -> None:
         with self.temporary:
             stop(*(node.process for node in self.nodes))
+
+
+def verb(at: Agent, *words: str | Path) -> 'subprocess.CompletedProcess[str]':
+    return subprocess.run([QUORATE, '--endpoints', f'{at.host}:{at.port}', '--command-timeout', '60s', *words],
+                          capture_output=True, text=True, timeout=150, check=False)
+
+
+@contextmanager
+def joined(agents: Agents, *flags: str, login: tuple[str | Path, ...] = ()) -> Iterator[tuple[Agent, pool.Node]]:
+    """The client agent c1, and its process. It has the ports of the first server."""
+    first = agents.nodes[0]
+    token = wait_for('a token', lambda: verb(first, *login, 'node', 'token').stdout.strip(), 120)
+    node = pool.Node(str(agents.folder), 'c1', HOST)
+    node.arguments = ['--join', f'127.0.0.1:{first.peer}', '--data', node.data, '--name', 'c1', '--host', HOST,
+                      '--peer-port', str(free_port()), '--token', token, *flags]
+    client = Agent(first.port, HOST)
+    client.tls, client.token = first.tls, first.token
+    node.start()
+    try:
+        wait_for('the agent', lambda: 'is a client agent' in node.log(), 120)
+        yield client, node
+    except Exception:
+        print(node.log()[-3000:])
+        raise
+    finally:
+        stop(node.process)
+    assert node.process.returncode in (0, pool.REMOVED), node.log()

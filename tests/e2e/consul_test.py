@@ -6,7 +6,6 @@ import json
 import os
 import re
 import select
-import ssl
 import subprocess
 import sys
 import tempfile
@@ -14,9 +13,8 @@ import threading
 from pathlib import Path
 from typing import Any
 
-from certificates import Folder
 from cluster import QUORATE, Cluster, dev_port, free_port, run, stop, wait_for
-from consul_cluster import Agent, Agents, Node, answer_of
+from consul_cluster import TLS, Agent, Agents, Node, answer_of
 
 ACL = '[keyspace.consul.acl]\ndefault_policy = "deny"\ninitial_management_token = "root"\n'
 THREE_ALIVE = 'quorate_pool_nodes{state="alive"} 3'
@@ -117,6 +115,34 @@ def a_dead_node_fails_its_services_and_loses_its_locks() -> None:
         wait_for('the metrics to tell', lambda: 'quorate_pool_keyspaces{state="short"} 2' in first.metrics())
         agents.start()
         wait_for('its services to pass', lambda: ids(first, 'web?passing') == ['web'], 120)
+
+
+def where_members_may_lie_a_node_vouches_for_itself() -> None:
+    with Agents(4, protocol='pbft') as agents:
+        first, *_, dead = agents.start()
+        dead.put('agent/service/register', {'Name': 'web'})
+        session = first.put('session/create')['ID']
+        dead.kill()
+        wait_for('its services to fail', lambda: ids(first, 'web?passing') == [], 180, every=0.5)
+        assert first.get(f'session/info/{session}') and len(ids(first, 'consul?passing')) == 3
+        agents.start()
+        wait_for('its services to pass', lambda: ids(first, 'web?passing') == ['web'], 120)
+
+
+def a_large_prefix_is_read_in_steps() -> None:
+    with Agents() as agents:
+        [node] = agents.start()
+        keys = [f'big/{i:02}' for i in range(12)]
+        for key in keys:
+            node.put('kv/' + key, 'v' * 300_000)
+        whole = node.call('GET', 'kv/big/?recurse')
+        assert [each['Key'] for each in whole.json] == keys == node.get('kv/big/?keys')
+        assert whole.index == whole.json[-1]['ModifyIndex']
+        watch = node.send('GET', f'kv/big/?recurse&index={whole.index}')
+        blocked(node, 1)
+        node.ok('DELETE', 'kv/' + keys.pop(0))
+        changed = answer_of(watch)
+        assert [each['Key'] for each in changed.json] == keys and changed.index > whole.index
 
 
 def a_dead_server_is_replaced() -> None:
@@ -307,21 +333,19 @@ def its_log_can_be_audited() -> None:
 
 
 def the_api_is_served_over_tls() -> None:
-    with Agents(more='[keyspace.tls]\ncertificate = "server.pem"\nkey = "server.key"') as agents:
-        folder = Folder(str(agents.folder))
-        folder.authority('root')
-        folder.certificate('server', 'root')
-        agents.nodes[0].tls = ssl.create_default_context(cafile=agents.folder / 'root.pem')
+    with Agents(more=TLS) as agents:
+        authority = agents.certify()
         [node] = agents.start()
         node.put('kv/k', 'v')
-        fetched = subprocess.run(['curl', '-si', '--http2', '--cacert', agents.folder / 'root.pem',
+        fetched = subprocess.run(['curl', '-si', '--http2', '--cacert', authority,
                                   f'https://127.0.0.1:{node.port}/v1/kv/k?raw&index=1000&wait=10ms'],
                                  capture_output=True, text=True, timeout=60, check=True).stdout
         assert fetched.startswith('HTTP/2 200') and 'x-consul-index' in fetched and fetched.endswith('\nv'), fetched
 
 
 TESTS = [dev_starts_three_agents, a_watch_wakes_only_when_its_answer_changes, locks_services_and_indexes_outlast_the_leader,
-         a_dead_node_fails_its_services_and_loses_its_locks,
+         a_dead_node_fails_its_services_and_loses_its_locks, where_members_may_lie_a_node_vouches_for_itself,
+         a_large_prefix_is_read_in_steps,
          a_dead_server_is_replaced, without_a_quorum_only_stale_reads_are_answered, sessions_and_ttl_checks_expire,
          the_agent_runs_its_checks_and_reads_its_files, a_token_has_the_rights_of_its_policies, bad_requests_get_a_sentence,
          keys_are_imported_and_a_snapshot_is_restored, its_log_can_be_audited, the_api_is_served_over_tls]

@@ -31,8 +31,8 @@ class Dug:
         return sorted(record.split(' ', 3)[3] for record in self.answer)
 
 
-def dig(port: int, *words: str) -> Dug:
-    text = subprocess.run(['dig', '-r', '@127.0.0.1', '-p', str(port), '+tries=2', '+timeout=10', *words],
+def dig(port: int, *words: str, host: str = '127.0.0.1') -> Dug:
+    text = subprocess.run(['dig', '-r', '@' + host, '-p', str(port), '+tries=2', '+timeout=10', *words],
                           stdout=subprocess.PIPE, text=True, timeout=60).stdout
     head = re.search(r'status: (\w+).*\n;; flags:([a-z ]*);', text)
     if not head or 'malformed' in text:
@@ -163,8 +163,8 @@ for name in map(str.strip, sys.stdin):
     print(*{who() for _ in range(20)}, flush=True)
 '''
 
-    def __init__(self, agent: Agent, python: str = sys.executable, **metadata: str) -> None:
-        server = {'server_uri': agent.http, 'channel_creds': [{'type': 'insecure'}], 'server_features': ['xds_v3']}
+    def __init__(self, agent: Agent, python: str = sys.executable, *, trust: object = None, **metadata: str) -> None:
+        server = {'server_uri': agent.http, 'channel_creds': [trust or {'type': 'insecure'}], 'server_features': ['xds_v3']}
         bootstrap = json.dumps({'xds_servers': [server], 'node': {'id': 'test', 'metadata': metadata}})
         self.process = subprocess.Popen([python, '-c', self.PROGRAM], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
                                         env={**os.environ, 'GRPC_XDS_BOOTSTRAP_CONFIG': bootstrap})

@@ -1,9 +1,13 @@
 #!/usr/bin/env python3
 """The settings of docs/guide/discovery.md, seen from outside: allowed targets, DNS, tokens and TLS."""
+import contextlib
 import os
+import queue
+import socket
 import subprocess
 import sys
 import tempfile
+import threading
 
 import consul_cluster
 from cluster import QUORATE, run, wait_for
@@ -73,6 +77,39 @@ def the_verb_finds_a_local_cluster_with_tls() -> None:
         assert 'certificate' in service('list', '--endpoints', f'https://{agents[0].http.removeprefix("https://")}', code=1)
 
 
+def xds_is_served_over_tls() -> None:
+    """Debian's gRPC can not use TLS for its own xDS, so this asks by hand. tests/discovery has the clients that can."""
+    import grpc  # type: ignore[import-untyped]
+    kind = b'type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment'
+    method = '/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources'
+    with consul_cluster.Agents(1, consul_cluster.TLS) as cluster:
+        trust = grpc.ssl_channel_credentials(cluster.certify().read_bytes())
+        node, = cluster.start()
+        requests: queue.Queue[bytes | None] = queue.Queue()
+        requests.put(b'\x1a\x03web\x22' + bytes([len(kind)]) + kind)
+        node.put('agent/service/register', {'Name': 'web', 'Address': '127.0.0.7', 'Port': 80})
+        with grpc.secure_channel(f'127.0.0.1:{node.port}', trust) as channel:
+            responses = channel.stream_stream(method)(iter(requests.get, None), timeout=120)
+            assert b'127.0.0.7' in next(responses)
+            node.put('agent/service/register', {'Name': 'web', 'Address': '127.0.0.8', 'Port': 80})
+            assert b'127.0.0.8' in next(responses)
+            requests.put(None)
+
+
+def the_verb_bounds_an_answer() -> None:
+    def talk_forever() -> None:
+        with listener.accept()[0] as client, contextlib.suppress(OSError):
+            client.sendall(b'HTTP/1.1 200 OK\r\n\r\n')
+            while True:
+                client.sendall(b' ' * 2**20)
+
+    with tempfile.TemporaryDirectory() as folder, socket.socket(socket.AF_UNIX) as listener:
+        listener.bind(folder + '/agent')
+        listener.listen()
+        threading.Thread(target=talk_forever, daemon=True).start()
+        assert 'more than 268435456 bytes' in service('list', '--endpoints', f'unix://{folder}/agent', code=1)
+
+
 if __name__ == '__main__':
     sys.exit(run([checks_keep_to_their_targets, dns_has_its_settings, each_way_shows_what_its_token_may_read,
-                  the_verb_finds_a_local_cluster_with_tls]))
+                  the_verb_finds_a_local_cluster_with_tls, xds_is_served_over_tls, the_verb_bounds_an_answer]))

@@ -36,6 +36,11 @@ Write register_here(const Agent& agent, model::Register change) {
   return {std::move(change), empty_reply};
 }
 
+// A client agent has the same settings for checks as the server that is asked.
+Accepts accepts_of(const Agent& agent) {
+  return [&agent](const model::Definition& definition) { return agent.backend.accepts(definition); };
+}
+
 [[noreturn]] void unknown(const char* what, const std::string& id) {
   fail(404, fmt::format("Unknown {} ID \"{}\"", what, id));
 }
@@ -151,13 +156,13 @@ Plan agent_health(const Agent& agent, const Request& request) {
 }
 
 Plan service_register(const Agent& agent, const Request& request) {
-  model::Register change = agent_service(parse_body(request.body), agent.backend);
+  model::Register change = agent_service(parse_body(request.body), accepts_of(agent));
   change.replace_checks = request.flag("replace-existing-checks");
   return register_here(agent, std::move(change));
 }
 
 Plan check_register(const Agent& agent, const Request& request) {
-  return register_here(agent, {.checks = {agent_check(parse_body(request.body), agent.backend)}});
+  return register_here(agent, {.checks = {agent_check(parse_body(request.body), accepts_of(agent))}});
 }
 
 template <bool of_service>

@@ -34,6 +34,8 @@ struct Settings {
   std::size_t max_value_bytes = 512U << 10U;
   std::size_t max_txn_ops = 128;
   Duration session_ttl_min = 10s;
+  std::uint64_t cluster = 0;                 // with a node's own id it makes the node's ID in the catalog
+  std::size_t max_keys_bytes = 256U << 20U;  // of the answer to a recursive read
 
   // Nothing where ACLs are off.
   [[nodiscard]] std::optional<model::Caller> caller(std::string_view token) const {
@@ -41,6 +43,9 @@ struct Settings {
     return model::Caller{token.empty() ? default_token : std::string(token), default_allow, datacenter};
   }
 };
+
+// Whether a node would run such a check. The error says why not.
+using Accepts = std::function<std::expected<void, std::string>(const model::Definition& definition)>;
 
 struct Standing {
   struct Server {
@@ -79,7 +84,6 @@ class Backend {
   [[nodiscard]] virtual std::optional<std::chrono::steady_clock::time_point> leaderless_since() const = 0;
   // The state is no older than any that this node has shown before its start.
   [[nodiscard]] virtual bool caught_up() const = 0;
-  // Whether this node would run such a check. The error says why not.
   [[nodiscard]] virtual std::expected<void, std::string> accepts(const model::Definition& definition) = 0;
   [[nodiscard]] virtual std::unique_ptr<storage::BackupWriter> begin_backup() = 0;
   virtual void write_metrics(std::string& out) const = 0;

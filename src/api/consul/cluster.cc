@@ -81,13 +81,22 @@ Plan agent_members(const Agent& agent, const Request& request) {
   });
 }
 
+// The server's own metrics would count once more for each agent that is scraped.
+void write_client_metrics(std::string& out, const Agent& agent) {
+  const model::Host* host = agent.catalog().host(agent.settings.node.name);
+  const auto runs = [](const auto& each) { return each.second.by_agent && each.second.definition.probes(); };
+  out = fmt::format("# HELP {0} HTTP, TCP and gRPC checks that this node runs.\n# TYPE {0} gauge\n{0} {1}\n",
+                    "quorate_consul_checks_running",
+                    host != nullptr ? std::ranges::count_if(host->checks, runs) : 0);
+}
+
 Plan agent_metrics(const Agent& agent, const Request& request) {
   if (request.get("format") != "prometheus")
     fail(400, "Quorate has its metrics only with ?format=prometheus");
   return as_it_is([&agent](const model::Authorizer& may) {
     require(may.reads(Resource::agent, agent.settings.node.name));
     std::string out;
-    agent.backend.write_metrics(out);
+    agent.relayed ? write_client_metrics(out, agent) : agent.backend.write_metrics(out);
     return Reply{.body = Bytes::adopt(std::move(out))};
   });
 }

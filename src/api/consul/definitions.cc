@@ -99,7 +99,7 @@ model::Status status_in(Fields& fields) {
   return *status;
 }
 
-model::Check check_to_run(Fields& fields, Backend& backend) {
+model::Check check_to_run(Fields& fields, const Accepts& accepts) {
   model::Check check{.id = fields.text("CheckID"),
                      .name = fields.text("Name"),
                      .status = status_in(fields),
@@ -117,8 +117,7 @@ model::Check check_to_run(Fields& fields, Backend& backend) {
   if (targets == 1 && definition.interval <= 0s)
     fail(400, "Invalid check: Interval must be > 0 for HTTP, TCP, or gRPC checks");
   if (targets == 1) {
-    if (const auto accepted = backend.accepts(definition); !accepted)
-      fail(400, "Invalid check: " + accepted.error());
+    if (const auto accepted = accepts(definition); !accepted) fail(400, "Invalid check: " + accepted.error());
   }
   if (check.id == model::serf_health) fail(400, "Invalid check: the ID serfHealth is the node's own");
   check.type = type_of(definition);
@@ -182,7 +181,7 @@ model::Check catalog_check(Fields fields, std::string& node) {
   return check;
 }
 
-model::Register agent_service(const boost::json::value& body, Backend& backend) {
+model::Register agent_service(const boost::json::value& body, const Accepts& accepts) {
   Fields fields(body, "");
   model::Service service = service_in(fields, "Name", 400);
   std::vector<Fields> checks = fields.objects("Checks");
@@ -198,7 +197,7 @@ model::Register agent_service(const boost::json::value& body, Backend& backend) 
   }
   model::Register request{.by_agent = true};
   for (Fields& each : checks) {
-    model::Check check = check_to_run(each, backend);
+    model::Check check = check_to_run(each, accepts);
     if (check.id.empty())
       check.id =
           "service:" + service.id + (checks.size() > 1 ? fmt::format(":{}", request.checks.size() + 1) : "");
@@ -210,12 +209,12 @@ model::Register agent_service(const boost::json::value& body, Backend& backend) 
   return request;
 }
 
-model::Check agent_check(const boost::json::value& body, Backend& backend) {
+model::Check agent_check(const boost::json::value& body, const Accepts& accepts) {
   Fields fields(body, "");
   std::string service_id = fields.text("ServiceID");
   if (fields.text("Name").empty()) fail(400, "Missing check name");
   fields.pass_over({"Token"});
-  model::Check check = check_to_run(fields, backend);
+  model::Check check = check_to_run(fields, accepts);
   check.service_id = std::move(service_id);
   if (check.id.empty()) check.id = check.name;
   if (check.id == model::serf_health) fail(400, "Invalid check: the ID serfHealth is the node's own");

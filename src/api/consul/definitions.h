@@ -16,8 +16,8 @@ inline constexpr std::size_t usual_output_bytes = 4096;
 [[nodiscard]] model::Check catalog_check(Fields fields, std::string& node);
 
 // As the agent takes them. The node is left to the caller.
-[[nodiscard]] model::Register agent_service(const boost::json::value& body, Backend& backend);
-[[nodiscard]] model::Check agent_check(const boost::json::value& body, Backend& backend);
+[[nodiscard]] model::Register agent_service(const boost::json::value& body, const Accepts& accepts);
+[[nodiscard]] model::Check agent_check(const boost::json::value& body, const Accepts& accepts);
 
 // Why Consul would refuse this metadata; empty if it would not.
 [[nodiscard]] std::string meta_error(const model::Meta& meta);

@@ -1,8 +1,8 @@
 #include "api/consul/json_in.h"
 
 #include <algorithm>
-#include <cctype>
 
+#include <boost/json/monotonic_resource.hpp>
 #include <boost/json/parse.hpp>
 #include <fmt/format.h>
 
@@ -15,11 +15,14 @@ namespace json = boost::json;
 
 const json::value no_value;
 
+// Each field of a request is compared with dozens of names, which is too often for std::tolower.
 bool is_field(std::string_view written, std::string_view name) {
+  const auto folded = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };
+  if (written.size() < name.size()) return false;
   std::size_t matched = 0;
-  for (const unsigned char c : written) {
+  for (const char c : written) {
     if (c == '_') continue;
-    if (matched == name.size() || std::tolower(c) != std::tolower(name[matched++])) return false;
+    if (matched == name.size() || folded(c) != folded(name[matched++])) return false;
   }
   return matched == name.size();
 }
@@ -41,7 +44,8 @@ json::value parse_body(std::string_view body) {
   json::parse_options options;
   options.allow_invalid_utf8 = true;
   json::error_code error;
-  json::value value = json::parse(body, error, {}, options);
+  json::value value =
+      json::parse(body, error, json::make_shared_resource<json::monotonic_resource>(2048), options);
   if (error) fail(400, "Request decode failed: the body is no JSON: " + error.message());
   return value;
 }

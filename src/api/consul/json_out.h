@@ -53,6 +53,7 @@ class Json {
     return keep(filter, before, begin);
   }
 
+  [[nodiscard]] std::size_t size() const { return out_.size(); }
   [[nodiscard]] std::string take() { return std::move(out_); }
   [[nodiscard]] Reply reply(int status = 200) { return json_reply(take(), status); }
 

@@ -27,28 +27,59 @@ Read one_key(const Agent& agent, const std::string& key, bool raw) {
           }};
 }
 
-// With `separator`: only their names, each up to the first separator behind the prefix.
-Read keys_below(const Agent& agent, const std::string& prefix, std::optional<std::string> separator) {
+// The keys below a prefix. With `separator`: only their names, each up to the first separator behind the
+// prefix.
+class Listing {
+ public:
+  Listing(const Agent& agent, const std::string& prefix, std::optional<std::string> separator,
+          model::Authorizer may)
+      : agent_(agent), separator_(std::move(separator)), may_(std::move(may)), walk_{prefix} {
+    out_.open('[');
+  }
+
+  std::optional<Reply> step() {
+    constexpr std::size_t bytes_in_a_step = 512U << 10U;
+    if (!agent_.state().step(walk_, bytes_in_a_step, [this](model::Entry&& entry) { add(std::move(entry)); }))
+      return std::nullopt;
+    const bool missing = last_.empty() && !(separator_ && walk_.prefix.empty());
+    Reply reply = missing ? Reply{.status = 404} : out_.close(']').reply();
+    if (too_large_) {
+      reply = {413, Bytes::copy(fmt::format("These keys take more than {} bytes: ask for longer prefixes",
+                                            agent_.settings.max_keys_bytes))};
+    }
+    reply.index = walk_.index;
+    return reply;
+  }
+
+ private:
+  void add(model::Entry&& entry) {
+    if (too_large_ || !may_.reads(Resource::key, entry.key)) return;
+    if (!separator_) {
+      write_entry(out_, entry);
+    } else {
+      const auto at =
+          separator_->empty() ? std::string::npos : entry.key.find(*separator_, walk_.prefix.size());
+      if (at != std::string::npos) entry.key.resize(at + separator_->size());
+      if (entry.key != last_) out_.value(entry.key);
+    }
+    last_ = std::move(entry.key);
+    too_large_ = out_.size() > agent_.settings.max_keys_bytes;
+    if (too_large_) (void)out_.take();  // the walk goes on for the index
+  }
+
+  const Agent& agent_;
+  const std::optional<std::string> separator_;
+  const model::Authorizer may_;
+  model::Walk walk_;
+  Json out_;
+  std::string last_;
+  bool too_large_ = false;
+};
+
+Read keys_below(const Agent& agent, const std::string& prefix, const std::optional<std::string>& separator) {
   return {{model::Topic::Kind::prefix, prefix}, [&agent, prefix, separator](const model::Authorizer& may) {
-            Json out;
-            out.open('[');
-            std::string last;
-            const std::uint64_t index = agent.state().entries(prefix, [&](model::Entry&& entry) {
-              if (!may.reads(Resource::key, entry.key)) return;
-              if (!separator) {
-                write_entry(out, entry);
-              } else {
-                const auto at =
-                    separator->empty() ? std::string::npos : entry.key.find(*separator, prefix.size());
-                if (at != std::string::npos) entry.key.resize(at + separator->size());
-                if (entry.key != last) out.value(entry.key);
-              }
-              last = std::move(entry.key);
-            });
-            const bool missing = last.empty() && !(separator && prefix.empty());
-            Reply reply = missing ? Reply{.status = 404} : out.close(']').reply();
-            reply.index = index;
-            return reply;
+            const auto listing = std::make_shared<Listing>(agent, prefix, separator, may);
+            return listing->step().value_or(Reply{.steps = [listing] { return listing->step(); }});
           }};
 }
 

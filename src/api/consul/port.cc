@@ -3,12 +3,15 @@
 #include <algorithm>
 #include <cctype>
 
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/container/static_vector.hpp>
 #include <fmt/format.h>
 
 #include "api/consul/json_out.h"
 #include "api/consul/text.h"
 #include "api/consul/views.h"
+#include "api/http/grpc.h"
 #include "storage/backup.h"
 #include "storage/seal.h"
 
@@ -44,13 +47,14 @@ std::string_view token_of(const http::Exchange& exchange, const Request& request
 }
 
 // All that the answer to a read depends on.
-std::string view_key(const Request& request) {
+std::string view_key(const Request& request, const Read& read, const Agent& agent) {
   std::string key;
   const auto add = [&key](std::string_view part) {
     key.append(std::to_string(part.size())).append(":").append(part);
   };
   add(request.path);
   add(request.caller ? request.caller->secret : "");
+  add(read.kind != Read::Kind::replicated || request.get("near") == "_agent" ? agent.settings.node.name : "");
   for (const auto& [name, value] : request.parameters) {
     constexpr std::string_view of_the_call[] = {"index", "wait",  "stale", "consistent", "cached",
                                                 "dc",    "token", "hash",  "pretty"};
@@ -80,12 +84,17 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
       request_.body = std::move(body_);
       request_.caller = port_.agent_.settings.caller(token_of(*exchange_, request_));
       request_.wants_text = exchange_->header("accept").starts_with("text/plain");
-      Plan plan = plan_for(port_.agent_, request_);
-      request_.body = std::string();
-      if (!std::holds_alternative<Reply>(plan)) refuse_expired_token();
-      std::visit([this](auto& each) { carry_out(std::move(each)); }, plan);
+      agent_ = port_.agent_at(exchange_->relayed_by());
+      if (agent_ != nullptr && !may_lag()) return plan();
+      if (backend().leaderless_since()) return plan_again();
+      backend().read(replicated_log::ReadMode::lease,
+                     [self = boost::intrusive_ptr(this)](const replica::Outcome<Index>&) {
+                       if (self->exchange_ != nullptr) self->guarded([&] { self->plan_again(); });
+                     });
     });
   }
+
+  void deliver(const Reply& reply) { send(reply); }
 
   // A wait is over. A node that has lost the others must not say that nothing has changed.
   void deadline() override {
@@ -114,7 +123,32 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
   };
 
   Backend& backend() { return port_.agent_.backend; }
-  void wake(const Reply& reply) override { send(reply); }
+
+  void wake(const Reply& reply) override {
+    port_.woken_.emplace_back(this, reply);
+    if (port_.woken_.size() == 1) port_.answer_woken_soon();
+  }
+  void made(const Reply& reply) override { answer_or_wait(awaited_, reply, false); }
+
+  // An agent shows at once what it was told. But a client agent's last connection may have gone to another
+  // server.
+  [[nodiscard]] bool may_lag() const {
+    return agent_->relayed && request_.path.starts_with("/v1/agent/") &&
+           (request_.method == "GET" || request_.path.contains("/maintenance"));
+  }
+
+  void plan() {
+    Plan made = plan_for(*agent_, request_);
+    request_.body = std::string();
+    if (!std::holds_alternative<Reply>(made)) refuse_expired_token();
+    std::visit([this](auto& each) { carry_out(std::move(each)); }, made);
+  }
+
+  void plan_again() {
+    agent_ = port_.agent_at(exchange_->relayed_by());
+    if (agent_ == nullptr) fail(500, "This agent is not in the catalog yet; try again");
+    plan();
+  }
 
   template <class Step>
   void guarded(Step step) {
@@ -206,9 +240,13 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
       if (after_hash_.empty() || reply.hash != after_hash_) return send(reply);
       after_index_ = reply.index;
     }
-    const std::string key = view_key(request_);
+    const std::string key = view_key(request_, *read_, *agent_);
     const bool shared = port_.views_->has(key);
-    const Reply& reply = port_.views_->look(key, *read_, request_.caller);
+    const Reply* reply = port_.views_->look(key, *read_, request_.caller);
+    reply != nullptr ? answer_or_wait(key, *reply, shared) : port_.views_->await(awaited_ = key, *this);
+  }
+
+  void answer_or_wait(const std::string& key, const Reply& reply, bool shared) {
     if (reply.index > after_index_ || reply.status == 403 || port_.stopping_) {
       if (shared || reply.body.size() <= http::Backlog::small || !port_.backlog->full()) return send(reply);
       return send({429, Bytes::literal("Too many answers wait for their clients to read them; try again")});
@@ -285,23 +323,26 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
   }
 
   Port& port_;
-  http::Exchange* exchange_;  // null once it is closed
+  http::Exchange* exchange_;      // null once it is closed
+  const Agent* agent_ = nullptr;  // that the client has asked
   std::string body_;
   Request request_;
   std::optional<Read> read_;
   bool stale_ = false;
   std::uint64_t after_index_ = 0;  // the read waits for a larger one
   std::string after_hash_;
+  std::string awaited_;  // the key of an answer that is made in steps
   Duration wait_{};
   std::unique_ptr<Copy> backup_;
   std::unique_ptr<ServerChange> change_;
 };
 
 Port::Port(boost::asio::io_context& io, Backend& backend, Settings settings, http::Access::Rules rules,
-           std::size_t answer_bytes, http::Handler& xds)
-    : agent_{backend, std::move(settings)},
+           std::size_t answer_bytes, http::Handler& grpc)
+    : io_(io),
+      agent_{backend, std::move(settings)},
       access_(std::move(rules)),
-      xds_(xds),
+      grpc_(grpc),
       views_(
           std::make_unique<Views>(io, backend.model(), std::min<std::size_t>(answer_bytes / 4, 64U << 20U))),
       most_body_bytes_(2 * agent_.settings.max_value_bytes + (1U << 20U)) {
@@ -311,13 +352,42 @@ Port::Port(boost::asio::io_context& io, Backend& backend, Settings settings, htt
 Port::~Port() = default;
 
 void Port::handle(http::Exchange& exchange) {
-  if (exchange.path().starts_with("/envoy.")) return xds_.handle(exchange);
+  if (!exchange.path().starts_with("/v1/") &&
+      (exchange.path().starts_with("/envoy.") || http::grpc::is_grpc(exchange.header("content-type"))))
+    return grpc_.handle(exchange);
   if (access_.answered(exchange, exchange.method() == "GET" ? http::Stake::answer : http::Stake::effect))
     return;
   ++requests_;
   exchange.accept(http::ReceiverPtr(new Call(*this, exchange)));
   if (exchange.version() == http::Version::http2)
     exchange.set_deadline(http::Clock::now() + 60s);  // for its body
+}
+
+// A node that has been taken out of the catalog joins again, and is what it was until then.
+const Agent* Port::agent_at(NodeId node) {
+  if (node.none()) return &agent_;
+  auto known = relaying_.find(node);
+  const model::Host* host = agent_.catalog().host_with_id(uuid_of(agent_.settings.cluster, node.value));
+  if (host != nullptr && host->node.agent == node) {
+    if (known == relaying_.end())
+      known = relaying_.emplace(node, Agent{agent_.backend, agent_.settings, true}).first;
+    if (known->second.settings.node != host->node) known->second.settings.node = host->node;
+  }
+  return known == relaying_.end() ? nullptr : &known->second;
+}
+
+// A few answers leave before the next ones are copied. So they use the same memory, the first clients do not
+// wait for the last, and the node serves others in between.
+void Port::answer_woken_soon() {
+  boost::asio::post(io_, [this, alive = std::weak_ptr(alive_)] {
+    constexpr int answers_in_a_turn = 64;
+    if (alive.expired()) return;
+    for (int i = 0; i < answers_in_a_turn && !woken_.empty(); ++i) {
+      woken_.front().first->deliver(woken_.front().second);
+      woken_.pop_front();
+    }
+    if (!woken_.empty()) answer_woken_soon();
+  });
 }
 
 void Port::stop() {

@@ -3,6 +3,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
+#include <map>
 #include <memory>
 
 #include "api/consul/routes.h"
@@ -18,9 +20,9 @@ class Views;
 
 class Port final : public http::Handler {
  public:
-  // `xds` gets the calls of Envoy's API; it and `backend` must outlive the port, and the port its listeners.
+  // `grpc` gets the calls of gRPC; it and `backend` must outlive the port, and the port its listeners.
   Port(boost::asio::io_context& io, Backend& backend, Settings settings, http::Access::Rules rules,
-       std::size_t answer_bytes, http::Handler& xds);
+       std::size_t answer_bytes, http::Handler& grpc);
   ~Port() override;
 
   void handle(http::Exchange& exchange) override;
@@ -37,14 +39,21 @@ class Port final : public http::Handler {
  private:
   class Call;
 
+  [[nodiscard]] const Agent* agent_at(NodeId node);  // none: this one. Null: it is not in the catalog
+  void answer_woken_soon();
+
+  boost::asio::io_context& io_;
   Agent agent_;
+  std::map<NodeId, Agent> relaying_;
   http::Access access_;
-  http::Handler& xds_;
+  http::Handler& grpc_;
+  std::deque<std::pair<boost::intrusive_ptr<Call>, Reply>> woken_;
   std::unique_ptr<Views> views_;
   std::size_t most_body_bytes_;
   std::uint64_t requests_ = 0;
   std::size_t backups_ = 0;
   bool stopping_ = false;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 
 }  // namespace quorate::api::consul

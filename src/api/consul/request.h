@@ -25,6 +25,9 @@ struct Reply {
   std::string hash = {};    // of the content, where clients wait by that
   std::string allow = {};   // the methods, with 405
   std::string location = {};
+  // Set in place of all that: the answer is large, and is made in steps. Each call gives the reply, or
+  // nothing.
+  std::function<std::optional<Reply>()> steps = {};
 };
 
 // Ends the work on a request. The port catches it.

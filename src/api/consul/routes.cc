@@ -12,7 +12,8 @@ constexpr std::string_view no_mesh =
 constexpr std::string_view no_federation = "federation: a keyspace is one datacenter";
 constexpr std::string_view no_logins = "roles, auth methods and legacy ACLs: give policies to tokens";
 constexpr std::string_view no_gossip =
-    "Consul's gossip and autopilot: add and remove servers at /v1/operator/raft/peer";
+    "Consul's gossip and autopilot: agents come by `quorate serve --join` and go by `quorate node remove`; "
+    "servers are added and removed at /v1/operator/raft/peer";
 
 constexpr std::pair<std::string_view, std::string_view> left_out[] = {
     {"connect/", no_mesh},
@@ -83,8 +84,12 @@ const Route* route_of(std::string_view path) {
   return best;
 }
 
-bool allows(const Route& route, const std::string& method) {
-  return ("," + std::string(route.methods) + ",").contains("," + method + ",");
+bool allows(const Route& route, std::string_view method) {
+  for (std::size_t at = 0, end = 0; at < route.methods.size(); at = end + 1) {
+    end = std::min(route.methods.find(',', at), route.methods.size());
+    if (route.methods.substr(at, end - at) == method) return true;
+  }
+  return false;
 }
 
 }  // namespace
@@ -99,10 +104,10 @@ Plan plan_for(const Agent& agent, Request& request) {
     return redirect(clean, request);
   if (request.path == "/") return Reply{.body = Bytes::literal("Consul Agent (Quorate)")};
   if (!request.path.starts_with(version)) fail(404, "Invalid URL path: the API's paths begin with /v1/");
-  const std::string path = request.path.substr(version.size());
+  const std::string_view path = std::string_view(request.path).substr(version.size());
   const Route* route = route_of(path);
   if (route == nullptr) {
-    if (route_of(path + "/") != nullptr) return redirect(request.path + "/", request);
+    if (route_of(std::string(path) + "/") != nullptr) return redirect(request.path + "/", request);
     for (const auto& [prefix, what] : left_out) {
       if (path.starts_with(prefix))
         fail(501, fmt::format("Quorate leaves out {}. See the page \"From Consul\".", what));

@@ -10,7 +10,8 @@ namespace quorate::api::consul {
 
 struct Agent {  // what endpoints work with; it outlives their plans
   Backend& backend;
-  const Settings settings;
+  Settings settings;
+  bool relayed = false;  // it is another node, which has no replica and relays its clients
 
   [[nodiscard]] const model::ConsulModel& state() const { return backend.model(); }
   [[nodiscard]] const model::Catalog& catalog() const { return state().catalog(); }

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <list>
 #include <memory>
 #include <string>
@@ -27,14 +28,17 @@ class Views {
   class Waiter {
    public:
     virtual ~Waiter() = default;
-    virtual void wake(const Reply& reply) = 0;  // it waits no more then
+    // After either it waits no more.
+    virtual void wake(const Reply& reply) = 0;
+    virtual void made(const Reply& reply) = 0;  // see await()
 
    private:
     friend class Views;
-    View* view_ = nullptr;
+    std::list<Waiter*>* list_ = nullptr;
     std::list<Waiter*>::iterator place_;
     std::uint64_t index_ = 0;
     std::uint64_t version_ = 0;  // of the answer that the client has; 0: not known
+    std::uint64_t edition_ = 0;  // that it awaits
   };
 
   // Answers that nobody waits on are kept up to `most_bytes`.
@@ -43,8 +47,12 @@ class Views {
 
   [[nodiscard]] bool has(const std::string& key) const { return all_.contains(key); }
   // `key` names all that the answer depends on beside the state. The reply is good until the next call.
-  const Reply& look(const std::string& key, const Read& read, const std::optional<model::Caller>& caller);
-  // Right after look(): wakes the waiter when the answer has changed and its index is above `index`.
+  // Null: it is made in steps.
+  const Reply* look(const std::string& key, const Read& read, const std::optional<model::Caller>& caller);
+  // Right after such a look(): gives the waiter an answer that is no older than the state is now.
+  void await(const std::string& key, Waiter& waiter);
+  // Right after look() or made(): wakes the waiter when the answer has changed and its index is above
+  // `index`.
   void wait(const std::string& key, std::uint64_t index, Waiter& waiter);
   void leave(Waiter& waiter);  // if it waits
   void wake_all();             // with the answers as they are
@@ -55,14 +63,19 @@ class Views {
  private:
   void outdate(View& view);
   void refresh(View& view);
+  void publish(View& view, Reply reply);
   void refresh_due();
+  void step_soon();
+  void step();
   void drop(const View& view);
 
   model::ConsulModel& state_;
   std::size_t most_bytes_;
   std::unordered_map<std::string, std::unique_ptr<View>> all_;
-  std::vector<std::string> due_;  // keys of outdated views with waiters
+  std::vector<std::string> due_;        // keys of outdated views with waiters
+  std::deque<std::string> unfinished_;  // one is made at a time, which bounds their memory
   boost::asio::steady_timer timer_;
+  boost::asio::steady_timer step_timer_;
   std::chrono::steady_clock::time_point rest_until_;
   model::Watches::Handle of_acls_;
   std::size_t bytes_ = 0;

@@ -12,6 +12,7 @@ class ConsulViews : public testing::Test {
  protected:
   struct Client final : Views::Waiter {
     void wake(const Reply& reply) override { got = reply.body.str(); }
+    void made(const Reply& reply) override { wake(reply); }
     std::string got;
   };
 
@@ -26,7 +27,7 @@ class ConsulViews : public testing::Test {
     const auto show = [this](const model::Authorizer&) {
       return Reply{.body = state.model.entry("a")->value};
     };
-    return views.look(name, {{model::Topic::Kind::prefix}, show}, std::nullopt);
+    return *views.look(name, {{model::Topic::Kind::prefix}, show}, std::nullopt);
   }
 
   boost::asio::io_context io;
@@ -54,6 +55,30 @@ TEST_F(ConsulViews, ANodeThatSkipsTheClientsIndexAnswers) {
   state.run(model::KeyOp{model::Verb::set, {.key = "a", .value = Bytes::copy("2")}});
   put("a", "1");
   EXPECT_EQ(client.got, "1");
+}
+
+TEST_F(ConsulViews, WhoAsksWhileAnOldAnswerIsMadeGetsTheNext) {
+  put("a", "1");
+  const auto in_steps = [this](const model::Authorizer&) {
+    return Reply{.steps = [value = state.model.entry("a")->value, left = 3]() mutable {
+      return --left == 0 ? std::optional(Reply{.body = value, .index = 1}) : std::nullopt;
+    }};
+  };
+  const auto ask = [&](Client& who, const std::string& name = "view") {
+    ASSERT_EQ(views.look(name, {{model::Topic::Kind::prefix}, in_steps}, std::nullopt), nullptr);
+    views.await(name, who);
+  };
+  Client second, other, late;
+  ask(client);
+  io.restart();
+  io.run_one();
+  ask(second);
+  ask(other, "behind it");
+  state.run(model::KeyOp{model::Verb::set, {.key = "a", .value = Bytes::copy("2")}});
+  ask(late);
+  io.run();
+  EXPECT_EQ(client.got + second.got + late.got + other.got, "1122");
+  EXPECT_EQ(views.renderings(), 3U);
 }
 
 TEST_F(ConsulViews, AnswersThatNobodyWaitsOnAreBounded) {

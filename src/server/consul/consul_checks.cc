@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "models/consul/commands.h"
+
 namespace quorate::server {
 namespace {
 
@@ -40,28 +42,21 @@ models::consul::Status status_of(api::checks::Status found) {
 
 }  // namespace
 
-ConsulChecks::ConsulChecks(boost::asio::io_context& io, api::consul::Backend& backend, std::string node,
-                           api::checks::Settings settings)
-    : backend_(backend),
+ConsulChecks::ConsulChecks(boost::asio::io_context& io, OwnEntry& entry, const std::string& node,
+                           const Consul& config)
+    : entry_(entry),
       node_(models::consul::lower(node)),
-      runner_(io, std::move(settings), [this](const auto& id, const auto& result) { report(id, result); }) {}
+      runner_(io,
+              {api::checks::Targets::parse(config.check_targets).value(), config.check_ca,
+               config.check_certificate, config.check_key},
+              [this](const auto& id, const auto& result) { report(id, result); }) {}
 
 std::expected<void, std::string> ConsulChecks::accepts(const models::consul::Definition& definition) {
   return runner_.accepts(to_run(definition));
 }
 
-void ConsulChecks::start() {
-  using Kind = models::consul::Topic::Kind;
-  watch_ = backend_.model().watch({}, [this, mine = node_ + '\0'](const models::consul::Topic& changed) {
-    if (changed.kind == Kind::any) follow_all();
-    if (changed.kind == Kind::check && changed.name.starts_with(mine))
-      follow(changed.name.substr(mine.size()));
-  });
-  follow_all();
-}
-
 const models::consul::Check* ConsulChecks::check(const std::string& id) const {
-  const auto* host = backend_.model().catalog().host(node_);
+  const auto* host = entry_.own_host();
   const auto* found = host != nullptr ? host->check(id) : nullptr;
   return found != nullptr && found->by_agent && found->definition.probes() ? found : nullptr;
 }
@@ -82,7 +77,7 @@ void ConsulChecks::follow(const std::string& id) {
 void ConsulChecks::follow_all() {
   std::vector<std::string> ids;
   for (const auto& [id, running] : running_) ids.push_back(id);
-  if (const auto* host = backend_.model().catalog().host(node_)) {
+  if (const auto* host = entry_.own_host()) {
     for (const auto& [id, each] : host->checks) ids.push_back(id);
   }
   for (const std::string& id : ids) follow(id);
@@ -101,13 +96,13 @@ void ConsulChecks::report(const std::string& id, const api::checks::Result& resu
     return;
   at->second.telling = true;
   const models::consul::UpdateCheck update{node_, id, status, result.output, true};
-  backend_.propose(models::consul::encode({update}),
-                   [this, alive = std::weak_ptr(watch_), id, now](const replica::Outcome<Bytes>& outcome) {
-                     if (alive.expired() || !running_.contains(id)) return;
-                     Running& running = running_[id];
-                     running.telling = false;
-                     if (outcome) running.told = now;
-                   });
+  entry_.propose(models::consul::encode({update}),
+                 [this, alive = std::weak_ptr(alive_), id, now](const replica::Outcome<Bytes>& outcome) {
+                   if (alive.expired() || !running_.contains(id)) return;
+                   Running& running = running_[id];
+                   running.telling = false;
+                   if (outcome) running.told = now;
+                 });
 }
 
 }  // namespace quorate::server

@@ -3,21 +3,24 @@
 
 #include <chrono>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 
-#include "api/consul/backend.h"
 #include "api/consul/checks/runner.h"
+#include "server/consul/consul_config.h"
+#include "server/consul/consul_own.h"
 
 namespace quorate::server {
 
 class ConsulChecks {
  public:
-  ConsulChecks(boost::asio::io_context& io, api::consul::Backend& backend, std::string node,
-               api::checks::Settings settings);
+  // The targets of `config` must be valid: see consul_objection().
+  ConsulChecks(boost::asio::io_context& io, OwnEntry& entry, const std::string& node, const Consul& config);
 
   [[nodiscard]] std::expected<void, std::string> accepts(const models::consul::Definition& definition);
-  void start();
+  void follow(const std::string& id);  // the catalog may have changed it
+  void follow_all();
   [[nodiscard]] std::size_t size() const { return running_.size(); }
 
  private:
@@ -27,15 +30,13 @@ class ConsulChecks {
     bool telling = false;
   };
   [[nodiscard]] const models::consul::Check* check(const std::string& id) const;
-  void follow(const std::string& id);
-  void follow_all();
   void report(const std::string& id, const api::checks::Result& result);
 
-  api::consul::Backend& backend_;
+  OwnEntry& entry_;
   std::string node_;  // in lower case
   api::checks::Runner runner_;
   std::map<std::string, Running> running_;
-  models::consul::Watches::Handle watch_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 
 }  // namespace quorate::server

@@ -2,8 +2,13 @@
 
 #include <algorithm>
 #include <cctype>
+#include <filesystem>
+#include <sstream>
 
+#include "cluster/names.h"
 #include "server/config/config.h"
+#include "server/config/keyspace_text.h"
+#include "server/config/reachable.h"
 #include "server/config/section.h"
 
 namespace quorate::server {
@@ -70,6 +75,7 @@ void read_consul_table(Section& section, const Keyspace& keyspace, Consul& consu
   consul.listen_dns = section.addresses("listen_dns", false);
   if (std::ranges::any_of(consul.listen_dns, [](const auto& each) { return each.tls || !each.path.empty(); }))
     section.fail(*section.find("listen_dns"), "listen_dns", "must be HOST:PORT, such as \"127.0.0.1:8600\"");
+  consul.dns_port = static_cast<std::uint16_t>(section.number("dns_port", 0, 1, UINT16_MAX));
   consul.domain = section.text("domain", consul.domain);
   if (auto table = section.table("acl")) read_consul_acl(*table, consul);
   if (auto table = section.table("dns")) read_consul_dns(*table, consul);
@@ -95,6 +101,82 @@ std::shared_ptr<const Consul> read_consul(Section& section, const Keyspace& keys
   if (table) read_consul_table(*table, keyspace, *consul);
   consul->kv_max_value_size = std::min(consul->kv_max_value_size, keyspace.max_request_bytes);
   return consul;
+}
+
+std::vector<net::Address> dns_addresses(const Keyspace& keyspace) {
+  std::vector<net::Address> all = keyspace.consul->listen_dns;
+  for (const net::Address& each : keyspace.listen) {
+    const net::Address address{each.host, keyspace.consul->dns_port};
+    if (address.port != 0 && each.path.empty() && std::ranges::count(all, address) == 0)
+      all.push_back(address);
+  }
+  return all;
+}
+
+std::string consul_for_agents(const Keyspace& keyspace) {
+  const Consul& consul = *keyspace.consul;
+  toml::table checks{{"targets", toml::array()}};
+  for (const std::string& target : consul.check_targets) checks["targets"].as_array()->push_back(target);
+  for (const auto& [key, file] :
+       {std::pair("ca", consul.check_ca), std::pair("certificate", consul.check_certificate),
+        std::pair("key", consul.check_key)}) {
+    if (!file.empty()) checks.insert(key, std::filesystem::absolute(file).string());
+  }
+  toml::table table{{"checks", std::move(checks)}};
+  std::vector<net::Address> dns = dns_addresses(keyspace);
+  std::erase_if(dns, net::wants_any_port);
+  const auto open = std::ranges::find_if(dns, [](const auto& each) { return !is_loopback(each.host); });
+  if (open != dns.end()) {
+    table.insert("dns_port", open->port);
+  } else if (!dns.empty()) {
+    table.insert("listen_dns", net::to_string({"127.0.0.1", dns.front().port}));
+  }
+  return (std::ostringstream() << table).str();
+}
+
+// Programs look for their agent at 127.0.0.1. Nodes on one machine have a loopback address each instead.
+std::expected<void, std::string> settle_agent(Keyspace& keyspace, const Pooling& flags) {
+  Consul consul = *keyspace.consul;
+  const auto is_local = [](const net::Address& each) { return is_loopback(each.host); };
+  if (!consul.advertise.empty() || !std::ranges::all_of(consul.listen_dns, is_local))
+    return std::unexpected("each node has its own host, so give consul.dns_port, and no consul.advertise");
+  net::Address local = keyspace.listen.front();
+  if (!is_local(local)) local.host = "127.0.0.1";
+  if (std::exchange(keyspace.hidden, false)) {
+    keyspace.listen = {local};
+    keyspace.client_urls = {net::to_url(local)};
+  } else if (!is_local(keyspace.listen.front()) && !is_wildcard(keyspace.listen.front().host)) {
+    keyspace.listen.push_back(local);
+  }
+  for (net::Address& address : consul.listen_dns) address.host = local.host;
+  auto meta = node_meta_of(flags);
+  if (!meta) return std::unexpected(meta.error());
+  meta->merge(consul.node_meta);
+  consul.node_meta = *std::move(meta);
+  for (const std::string& given : flags.services) {
+    const auto [name, path] = split_services_flag(given);
+    if (name.empty() || name == keyspace.name) consul.services.push_back(path);
+  }
+  keyspace.consul = std::make_shared<const Consul>(std::move(consul));
+  return {};
+}
+
+// Consul writes KEY:VALUE.
+std::expected<std::map<std::string, std::string>, std::string> node_meta_of(const Pooling& flags) {
+  std::map<std::string, std::string> meta;
+  for (const std::string& pair : flags.node_meta) {
+    const std::size_t cut = pair.find_first_of(":=");
+    if (cut == std::string::npos)
+      return std::unexpected("--node-meta must be KEY=VALUE, and is \"" + one_line(pair) + "\"");
+    meta[pair.substr(0, cut)] = pair.substr(cut + 1);
+  }
+  return meta;
+}
+
+std::pair<std::string, std::string> split_services_flag(const std::string& given) {
+  const std::size_t cut = given.find('=');
+  if (cut == std::string::npos || !cluster::is_plain_name(given.substr(0, cut))) return {"", given};
+  return {given.substr(0, cut), given.substr(cut + 1)};
 }
 
 }  // namespace quorate::server

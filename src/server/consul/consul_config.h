@@ -2,9 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/time.h"
@@ -14,6 +16,7 @@ namespace quorate::server {
 
 class Section;
 struct Keyspace;
+struct Pooling;
 
 struct Consul {
   std::string datacenter = "dc1";
@@ -41,9 +44,23 @@ struct Consul {
   std::string check_ca;
   std::string check_certificate;
   std::string check_key;
+
+  std::uint16_t dns_port = 0;  // DNS is also served there, at each host of the keyspace's `listen`
 };
 
 // Of the table of a keyspace whose other settings have been read. Null if it has another model.
 [[nodiscard]] std::shared_ptr<const Consul> read_consul(Section& section, const Keyspace& keyspace);
+[[nodiscard]] std::vector<net::Address> dns_addresses(const Keyspace& keyspace);
+
+// What the client agents of a file's keyspace need of [keyspace.consul], as TOML. It has no secrets.
+[[nodiscard]] std::string consul_for_agents(const Keyspace& keyspace);
+// Gives a keyspace that the pool has told of what is this node's own: addresses, files and metadata.
+[[nodiscard]] std::expected<void, std::string> settle_agent(Keyspace& keyspace, const Pooling& flags);
+
+// Of `quorate serve --join`.
+[[nodiscard]] std::expected<std::map<std::string, std::string>, std::string> node_meta_of(
+    const Pooling& flags);
+// "[KEYSPACE=]PATH". An empty keyspace is each one.
+[[nodiscard]] std::pair<std::string, std::string> split_services_flag(const std::string& given);
 
 }  // namespace quorate::server

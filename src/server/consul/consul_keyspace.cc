@@ -2,21 +2,25 @@
 
 #include <utility>
 
+#include <boost/asio/post.hpp>
 #include <spdlog/spdlog.h>
 
 #include "api/consul/definitions.h"
 #include "api/consul/port.h"
-#include "api/dns/server.h"
 #include "api/etcd/metrics.h"
 #include "api/etcd/process_metrics.h"
 #include "api/xds/ads.h"
 #include "replica/state_inspection.h"
 #include "server/consul/consul_checks.h"
 #include "server/consul/consul_config.h"
+#include "server/consul/consul_links.h"
+#include "server/consul/consul_pool_calls.h"
 #include "server/consul/consul_presence.h"
 #include "server/consul/consul_servers.h"
+#include "server/consul/consul_verdicts.h"
 #include "server/listeners.h"
 #include "server/metrics.h"
+#include "server/pool/door.h"
 #include "server/proof/pages.h"
 #include "storage/backup.h"
 
@@ -25,16 +29,31 @@ namespace {
 
 using api::consul::Backend;
 
-api::consul::Settings port_settings(const Served& served) {
+api::consul::Settings port_settings(const Served& served, const models::consul::Node& node) {
   const Consul& config = *served.config.consul;
-  return {.node = node_in_catalog(served),
+  return {
+      .node = node,
+      .datacenter = config.datacenter,
+      .acl = config.acl,
+      .default_allow = config.default_allow,
+      .default_token = config.default_token,
+      .max_value_bytes = config.kv_max_value_size,
+      .max_txn_ops = served.config.max_txn_ops,
+      .session_ttl_min = config.session_ttl_min,
+      .cluster = served.node.cluster().value,
+      .max_keys_bytes = std::min<std::size_t>(api::consul::Settings().max_keys_bytes, served.answer_bytes)};
+}
+
+api::dns::Settings dns_settings(const Consul& config, const api::consul::Settings& agent) {
+  return {.domain = config.domain,
           .datacenter = config.datacenter,
-          .acl = config.acl,
-          .default_allow = config.default_allow,
-          .default_token = config.default_token,
-          .max_value_bytes = config.kv_max_value_size,
-          .max_txn_ops = served.config.max_txn_ops,
-          .session_ttl_min = config.session_ttl_min};
+          .node = agent.node.name,
+          .caller = agent.caller(config.dns_token),
+          .node_ttl = config.node_ttl,
+          .service_ttl = config.service_ttl,
+          .only_passing = config.only_passing,
+          .udp_answer_limit = config.udp_answer_limit,
+          .enable_truncate = config.enable_truncate};
 }
 
 http::Access::Rules access_rules(const Served& served) {
@@ -91,24 +110,30 @@ class ConsulPages final : public http::Handler {
   http::Access access_;
 };
 
-class ConsulKeyspace final : public Service, private Backend {
+class ConsulKeyspace final : public Service, private Backend, private OwnEntry, private http::Handler {
  public:
   explicit ConsulKeyspace(const Served& served)
       : served_(served),
         config_(*served.config.consul),
-        ads_(served.node.context(), model(),
+        io_(served.node.context()),
+        join_(join_of(served.node, served.node_config, served.config, true)),
+        ads_(io_, model(),
              {config_.domain,
               [this](std::string_view token) { return port_.agent().settings.caller(token); }}),
-        port_(served.node.context(), *this, port_settings(served), access_rules(served), served.answer_bytes,
-              ads_),
+        port_(io_, *this, port_settings(served, join_.node), access_rules(served), served.answer_bytes,
+              *this),
+        pool_calls_(make_consul_pool_calls(served.admin, port_.agent())),
         pages_(*this, served.keyspace, access_rules(served)),
-        presence_(served, port_.agent()),
+        presence_(io_, *this, served.config, join_),
+        verdicts_(served.keyspace, model()),
         listeners_(served) {}
-  ~ConsulKeyspace() override { served_.keyspace.on_leader_changed(nullptr); }
+  ~ConsulKeyspace() override {
+    served_.keyspace.on_leader_changed(nullptr);
+    stop_agent();
+  }
 
   std::expected<void, std::string> listen() override {
     auto opened = open_agent();
-    if (opened) opened = open_dns();
     if (!opened) return std::unexpected("keyspace '" + served_.config.name + "': " + opened.error());
     if (opened = listeners_.open_tls(http::http_protocols); !opened) return opened;
     const http::Limits limits = consul_limits(served_);
@@ -118,6 +143,7 @@ class ConsulKeyspace final : public Service, private Backend {
     for (const auto& address : served_.config.listen_metrics) {
       if (opened = listeners_.listen(address, pages_, "metrics", limits); !opened) return opened;
     }
+    if (served_.door != nullptr) served_.door->offer_links(&links_->listener());
     return {};
   }
 
@@ -127,16 +153,24 @@ class ConsulKeyspace final : public Service, private Backend {
       ++leader_changes_;
       note_leader();
     });
+    watch_ =
+        model().watch({}, [this, mine = models::consul::lower(join_.node.name) + '\0'](const auto& changed) {
+          using models::consul::Topic;
+          links_->changed(changed);
+          if (!was_current_) return;
+          if (changed.kind == Topic::Kind::any) checks_->follow_all();
+          if (changed.kind == Topic::Kind::check && changed.name.starts_with(mine))
+            checks_->follow(changed.name.substr(mine.size()));
+        });
     listeners_.await_leader([this, ready = std::move(ready)] {
       was_current_ = true;
-      if (checks_) checks_->start();
+      checks_->follow_all();
       presence_.start(ready);
     });
   }
 
   void shutdown(std::function<void()> done) override {
-    presence_.stop();
-    dns_.reset();
+    stop_agent();
     ads_.shutdown();
     port_.stop();
     listeners_.shutdown(std::move(done));
@@ -144,43 +178,51 @@ class ConsulKeyspace final : public Service, private Backend {
 
   runtime::Keyspace& keyspace() override { return served_.keyspace; }
 
-  void node_is(NodeId node, bool alive) override { presence_.node_is(node, alive); }
-
- private:
-  std::expected<void, std::string> open_agent() {
-    if (const std::string why = api::consul::meta_error(config_.node_meta); !why.empty())
-      return std::unexpected("consul.node_meta: " + one_line(why));
-    auto targets = api::checks::Targets::parse(config_.check_targets);
-    if (!targets) return std::unexpected("consul.checks.targets: " + targets.error());
-    checks_.emplace(
-        served_.node.context(), static_cast<Backend&>(*this), port_.agent().settings.node.name,
-        api::checks::Settings{*targets, config_.check_ca, config_.check_certificate, config_.check_key});
-    return presence_.read_files();
+  void nodes_are(const NodeStates& nodes) override {
+    boost::asio::post(io_, [this, running = std::weak_ptr(watch_), nodes] {
+      if (!running.expired() && was_current_) verdicts_.judge(nodes);
+    });
   }
 
-  std::expected<void, std::string> open_dns() {
-    if (config_.listen_dns.empty()) return {};
-    const auto& agent = port_.agent().settings;
-    http::Limits limits;
-    limits.descriptors = served_.descriptors;
-    dns_.emplace(served_.node.context(), model(),
-                 api::dns::Settings{.domain = config_.domain,
-                                    .datacenter = config_.datacenter,
-                                    .node = agent.node.name,
-                                    .caller = agent.caller(config_.dns_token),
-                                    .node_ttl = config_.node_ttl,
-                                    .service_ttl = config_.service_ttl,
-                                    .only_passing = config_.only_passing,
-                                    .udp_answer_limit = config_.udp_answer_limit,
-                                    .enable_truncate = config_.enable_truncate},
-                 limits);
-    for (const auto& address : config_.listen_dns) {
-      const auto port = dns_->listen(address.host == "localhost" ? "127.0.0.1" : address.host, address.port);
-      if (!port) return std::unexpected(port.error());
-      spdlog::info("keyspace {}: serving DNS on {}", served_.config.name,
-                   net::to_string({address.host, *port}));
+ private:
+  // A replica that the pool has placed must serve, whatever is wrong with this machine's files or ports.
+  std::expected<void, std::string> open_agent() {
+    if (const std::string why = consul_objection(served_.config); !why.empty()) return std::unexpected(why);
+    checks_.emplace(io_, static_cast<OwnEntry&>(*this), join_.node.name, config_);
+    dns_.emplace(io_, model(), dns_settings(config_, port_.agent().settings),
+                 http::Limits{.descriptors = served_.descriptors});
+    links_.emplace(io_, static_cast<Backend&>(*this), *dns_);
+    for (const auto& step :
+         {presence_.read_files([this](const auto& definition) { return accepts(definition); }),
+          listen_for_dns(*dns_, served_.config)}) {
+      if (!step && !served_.keyspace.seated()) return step;
+      if (!step)
+        spdlog::error("keyspace {}: {}; this node goes on without that", served_.config.name, step.error());
     }
     return {};
+  }
+
+  // The node may go on as a client agent at once, with the same checks and the same port for DNS.
+  void stop_agent() {
+    presence_.stop();
+    watch_.reset();
+    if (links_ && served_.door != nullptr) served_.door->offer_links(nullptr);
+    links_.reset();
+    dns_.reset();
+    checks_.reset();
+  }
+
+  void handle(http::Exchange& exchange) override {
+    exchange.path().starts_with("/envoy.") ? ads_.handle(exchange) : pool_calls_->handle(exchange);
+  }
+
+  const models::consul::Host* own_host() override { return model().catalog().host(join_.node.name); }
+  bool removed() const override { return served_.keyspace.removed(served_.keyspace.self()); }
+  // Where members may lie there is no pool, and no node's word on another would count. Each vouches for
+  // itself, and the time that a quorum agrees on ends that.
+  Duration join_ttl() const override {
+    return served_.keyspace.byzantine() ? std::max<Duration>(15s, 10 * served_.config.election_timeout)
+                                        : Duration();
   }
 
   void note_leader() {
@@ -209,7 +251,7 @@ class ConsulKeyspace final : public Service, private Backend {
            (served_.keyspace.replayed() && !state.hosts().empty() && !served_.keyspace.status().rejoining);
   }
   std::expected<void, std::string> accepts(const models::consul::Definition& definition) override {
-    return checks_->accepts(definition);
+    return checks_ ? checks_->accepts(definition) : std::unexpected("this node is shutting down");
   }
   std::unique_ptr<storage::BackupWriter> begin_backup() override {
     return std::make_unique<storage::BackupWriter>(
@@ -217,7 +259,7 @@ class ConsulKeyspace final : public Service, private Backend {
         std::make_unique<replica::StateInspection>(model().inspection()));
   }
 
-  api::consul::Standing standing() const override { return standing_of(served_); }
+  api::consul::Standing standing() const override { return standing_of(served_, port_.agent().catalog()); }
   void change_server(const api::consul::ServerChange& change, api::consul::ServerChanged done) override {
     server::change_server(served_, change, std::move(done));
   }
@@ -242,7 +284,9 @@ class ConsulKeyspace final : public Service, private Backend {
         state.catalog().instance_count());
     put("quorate_consul_sessions", "gauge", "Sessions.", state.directory().sessions.size());
     put("quorate_consul_checks_running", "gauge", "HTTP, TCP and gRPC checks that this node runs.",
-        checks_->size());
+        checks_ ? checks_->size() : 0);
+    put("quorate_consul_client_agents", "gauge", "Client agents whose link goes to this node.",
+        links_ ? links_->size() : 0);
     put("quorate_consul_requests_total", "counter", "Requests to Consul's API.", counts.requests);
     put("quorate_consul_answers_encoded_total", "counter", "Answers made for all who ask the same.",
         counts.renderings);
@@ -255,12 +299,18 @@ class ConsulKeyspace final : public Service, private Backend {
 
   const Served served_;
   const Consul& config_;
+  boost::asio::io_context& io_;
+  const models::consul::Join join_;
   api::xds::Ads ads_;
   api::consul::Port port_;
+  std::unique_ptr<http::Handler> pool_calls_;
   ConsulPages pages_;
   std::optional<ConsulChecks> checks_;
   std::optional<api::dns::Server> dns_;
+  std::optional<ConsulLinks> links_;
   ConsulPresence presence_;
+  ConsulVerdicts verdicts_;
+  models::consul::Watches::Handle watch_;  // while the agent runs
   std::optional<std::chrono::steady_clock::time_point> leaderless_since_;
   std::uint64_t leader_changes_ = 0;
   bool was_current_ = false;  // once since the start
@@ -271,6 +321,25 @@ class ConsulKeyspace final : public Service, private Backend {
 
 std::unique_ptr<models::Model> make_consul_model(std::uint64_t) {
   return std::make_unique<models::consul::ConsulModel>();
+}
+
+std::string consul_objection(const Keyspace& config) {
+  const Consul& consul = *config.consul;
+  if (const std::string why = api::consul::meta_error(consul.node_meta); !why.empty())
+    return "consul.node_meta: " + one_line(why);
+  if (const auto targets = api::checks::Targets::parse(consul.check_targets); !targets)
+    return "consul.checks.targets: " + targets.error();
+  if (dns_addresses(config).empty()) return {};
+  return api::dns::Server::objection({.domain = consul.domain, .datacenter = consul.datacenter});
+}
+
+std::expected<void, std::string> listen_for_dns(api::dns::Server& server, const Keyspace& config) {
+  for (const auto& address : dns_addresses(config)) {
+    const auto port = server.listen(address.host, address.port);
+    if (!port) return std::unexpected(port.error());
+    spdlog::info("keyspace {}: serving DNS on {}", config.name, net::to_string({address.host, *port}));
+  }
+  return {};
 }
 
 std::unique_ptr<Service> serve_consul(const Served& served) {

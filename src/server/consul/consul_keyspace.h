@@ -3,11 +3,17 @@
 
 #include <memory>
 
+#include "api/dns/server.h"
 #include "server/service.h"
 
 namespace quorate::server {
 
 [[nodiscard]] std::unique_ptr<models::Model> make_consul_model(std::uint64_t answer_bytes);
 [[nodiscard]] std::unique_ptr<Service> serve_consul(const Served& served);
+
+// Why no agent could run with these settings; empty if one can.
+[[nodiscard]] std::string consul_objection(const Keyspace& config);
+[[nodiscard]] std::expected<void, std::string> listen_for_dns(api::dns::Server& server,
+                                                              const Keyspace& config);
 
 }  // namespace quorate::server

@@ -1,52 +1,57 @@
-// What a node writes into the catalog by itself: that it is there, what its service files define, and, while
-// it leads, how the other nodes are.
+// What an agent writes into the catalog by itself: that it is there, and what its service files define.
 #pragma once
 
+#include <chrono>
 #include <deque>
 #include <functional>
-#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include <boost/asio/steady_timer.hpp>
 
-#include "api/consul/routes.h"
+#include "api/consul/backend.h"
+#include "server/consul/consul_own.h"
 #include "server/service.h"
 
 namespace quorate::server {
 
-[[nodiscard]] models::consul::Node node_in_catalog(const Served& served);
+// How a node enters the catalog. One that holds a replica is a `server`.
+[[nodiscard]] models::consul::Join join_of(const runtime::Node& node, const Config& node_config,
+                                           const Keyspace& config, bool server);
 
 class ConsulPresence {
  public:
-  ConsulPresence(const Served& served, const api::consul::Agent& agent);
+  // `config` must outlive it.
+  ConsulPresence(boost::asio::io_context& io, OwnEntry& entry, const Keyspace& config,
+                 models::consul::Join join)
+      : entry_(entry), config_(config), join_(std::move(join)), timer_(io) {}
 
-  [[nodiscard]] std::expected<void, std::string> read_files();
+  // After an error it registers no file, and leaves in the catalog what earlier files have defined.
+  [[nodiscard]] std::expected<void, std::string> read_files(const api::consul::Accepts& accepts);
   void start(std::function<void()> ready);  // which is called once the node and its files are in the catalog
   void stop() { alive_.reset(); }
-  void node_is(NodeId node, bool alive) { alive_nodes_[node] = alive; }
 
  private:
   struct Task {
     models::consul::Operation operation;
     std::string what;  // for a warning
   };
-  [[nodiscard]] Task joining() const;
+  void add_join();
   void find_tasks();
   void forget_old_files(const models::consul::Host& host);
-  void judge_nodes();
   void work();
   void rest();
 
-  const Served served_;
-  const api::consul::Agent& agent_;
+  OwnEntry& entry_;
+  const Keyspace& config_;
+  models::consul::Join join_;
+  std::chrono::steady_clock::time_point joined_at_;
   boost::asio::steady_timer timer_;
-  std::vector<Task> files_;
+  std::optional<std::vector<Task>> files_;  // until the catalog has been compared with them
   std::deque<Task> tasks_;
-  std::map<NodeId, bool> alive_nodes_;  // that the catalog may not have yet
   std::function<void()> ready_;
-  bool files_compared_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -19,7 +19,7 @@ net::Address place_of(const Served& served, const Member& member) {
 }
 
 std::string server_id(const Served& served, const Member& member) {
-  return api::consul::uuid_of(served.node.cluster().value, member.id.value);
+  return api::consul::uuid_of(served.node.cluster().value, served.node.node_of(member.id).value);
 }
 
 // Every member finds the same, as it must where several have to be asked for a change.
@@ -74,18 +74,30 @@ const char* words_for(replica::Failure failure) {
 
 }  // namespace
 
-api::consul::Standing standing_of(const Served& served) {
+api::consul::Standing standing_of(const Served& served, const models::consul::Catalog& catalog) {
   const auto status = served.keyspace.status();
-  api::consul::Standing standing{{}, status.leader, status.epoch.value, status.applied.value};
+  api::consul::Standing standing{{},
+                                 status.leader.none() ? NodeId() : served.node.node_of(status.leader),
+                                 status.epoch.value,
+                                 status.applied.value};
   for (const Member& member : status.membership.members) {
-    standing.servers.push_back({member.id, server_id(served, member),
-                                net::to_string(place_of(served, member)), member.role == Role::voter});
+    const std::string id = server_id(served, member);
+    net::Address place = place_of(served, member);
+    // A seat has no address of its own.
+    const auto* host = served.keyspace.seated() ? catalog.host_with_id(id) : nullptr;
+    if (const auto* server = host != nullptr ? host->service(models::consul::server_service) : nullptr)
+      place = {server->address(), server->service.port};
+    standing.servers.push_back(
+        {served.node.node_of(member.id), id, net::to_string(place), member.role == Role::voter});
   }
   return standing;
 }
 
 void change_server(const Served& served, const api::consul::ServerChange& change,
                    api::consul::ServerChanged done) {
+  if (served.keyspace.seated())
+    return done(std::unexpected(
+        "the pool chooses the servers of this keyspace: use `quorate keyspace set` and `quorate node`"));
   const Membership now = served.keyspace.status().membership;
   auto members = changed_members(served, now, change);
   if (!members) return done(std::unexpected(members.error()));

@@ -6,7 +6,7 @@
 
 namespace quorate::server {
 
-[[nodiscard]] api::consul::Standing standing_of(const Served& served);
+[[nodiscard]] api::consul::Standing standing_of(const Served& served, const models::consul::Catalog& catalog);
 void change_server(const Served& served, const api::consul::ServerChange& change,
                    api::consul::ServerChanged done);
 
