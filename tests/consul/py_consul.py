@@ -4,7 +4,7 @@ import time
 
 import consul
 
-client = consul.Consul(port=int(sys.argv[1]))
+client = consul.Consul(host=sys.argv[1], port=int(sys.argv[2]))
 client.agent.service.register('py', port=80, tags=['a'], check=consul.Check.ttl('1h'))
 client.agent.check.ttl_pass('service:py')
 session = client.session.create(ttl=3600, lock_delay=0)

@@ -8,7 +8,7 @@ import tempfile
 import discovery
 import pool
 from cluster import QUORATE, free_port, run, wait_for
-from consul_cluster import HOST, TLS, Agent, Agents, joined, verb
+from consul_cluster import HOST, TLS, Agent, Agents, answer_of, joined, verb
 from discovery import Callee, Caller, Site, dig
 
 ACL = '[keyspace.consul.acl]\ndefault_policy = "deny"\ninitial_management_token = "big-secret"\ndns_token = "big-secret"\n'
@@ -68,7 +68,14 @@ def an_agent_outlives_a_server_and_its_death_is_noticed() -> None:
             linked = wait_for('its link', lambda: [each for each in agents.nodes if each.metric('quorate_consul_client_agents')])[0]
             server = next(each for each in agents.nodes if each is not linked)
             wait_for('the check to pass', lambda: places(server, 'web?passing') == ['c1/old', 'c1/web'], 60)
+            index = client.call('GET', 'kv/news').index
+            watches = [client.send('GET', f'kv/news?index={index}') for _ in range(9)]
+            wait_for('the watches', lambda: sum(each.metric('quorate_consul_blocking_queries') for each in agents.nodes) == 9)
+            assert linked.metric('quorate_consul_blocking_queries')
             linked.kill()
+            wait_for('a write', lambda: client.put('kv/news', 'x'), 120)
+            answers = [answer_of(watch) for watch in watches]  # a read in the time without a leader may get 500
+            assert all(each.status == 200 or each.text.startswith('No cluster leader') for each in answers), answers
             site.status = 500
             wait_for('the check to fail', lambda: places(client, 'web?passing') == ['c1/old'], 120)
             assert dig(first.dns, 'web.service.consul', host=HOST).data() == [HOST]
@@ -109,6 +116,9 @@ def an_agent_has_the_servers_tls_and_tokens() -> None:
             wait_for('the agent without a quorum', lambda: list(client.get('agent/services')) == ['web'], 60)
             server.kill()
             assert dig(server.dns, 'web.service.consul', host=HOST).status == 'SERVFAIL'
+            for method in ('GET', 'PUT'):
+                answer = client.call(method, 'kv/k', 'v' if method == 'PUT' else None)
+                assert answer.status == 500 and answer.text.startswith('No Consul server'), answer
 
 
 def wrong_flags_are_refused_before_the_node_joins() -> None:

@@ -74,7 +74,7 @@ func hold(what string, most int32, inside *atomic.Int32, take func() (func() err
 }
 
 func main() {
-	client, err := api.NewClient(&api.Config{Address: "127.0.0.1:" + os.Args[1]})
+	client, err := api.NewClient(&api.Config{Address: os.Args[1] + ":" + os.Args[2]})
 	if err != nil {
 		log.Fatal(err)
 	}
