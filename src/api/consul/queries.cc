@@ -62,9 +62,6 @@ model::Query query_in(const Request& request, std::string id) {
   service.refuse({"Connect", "Peer", "SamenessGroup"}, "Quorate has no Connect and no peers");
   service.refuse_tenants();
   if (query.service.empty()) bad_query("Must provide a Service name to query");
-  // Anybody may make one without a name, so it must end some day.
-  if (query.name.empty() && !query.is_template && query.session.empty())
-    bad_query("Must be bound to a session");
   if (query.token == hidden_token)
     bad_query("Bad Token '<hidden>': the query was read without the right to its token");
   const auto ttl = query.dns_ttl_text.empty() ? Duration() : duration_in(query.dns_ttl_text);

@@ -78,6 +78,9 @@ void Writer::run(SetQuery& set) {
     refuse(fmt::format("Cannot modify non-existent prepared query: '{}'", query.id));
   if (before != nullptr && has_rights_of_its_own(*before))
     require(may_->writes(Resource::query, before->name));
+  // Anybody may make one without a name, so it must end some day.
+  if (!has_rights_of_its_own(query) && query.session.empty())
+    refuse("Invalid prepared query: Must be bound to a session");
   const std::string* namesake = find(directory.query_names, lower(query.name));
   if (has_rights_of_its_own(query) && namesake != nullptr && *namesake != query.id) {
     refuse(query.name.empty() ? "a query template with an empty name already exists"
