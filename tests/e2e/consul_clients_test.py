@@ -115,9 +115,9 @@ def an_agent_has_the_servers_tls_and_tokens() -> None:
             wait_for('DNS without a quorum', lambda: found() == [HOST], 60)
             wait_for('the agent without a quorum', lambda: list(client.get('agent/services')) == ['web'], 60)
             server.kill()
+            sent = [client.send('GET', 'kv/k'), client.send('PUT', 'kv/k', 'v')]
             assert dig(server.dns, 'web.service.consul', host=HOST).status == 'SERVFAIL'
-            for method in ('GET', 'PUT'):
-                answer = client.call(method, 'kv/k', 'v' if method == 'PUT' else None)
+            for answer in map(answer_of, sent):
                 assert answer.status == 500 and answer.text.startswith('No Consul server'), answer
 
 

@@ -7,28 +7,28 @@ namespace quorate::server {
 using models::consul::Liveness;
 
 std::optional<Liveness> ConsulVerdicts::verdict(const models::consul::Host& host, const NodeStates& nodes,
-                                                const Membership& members, const Strangers& before) {
+                                                const Membership& members, const Missing& before) {
   const NodeId id = host.node.agent;
   // A server that was removed from the keyspace may go on as a client agent.
   if (keyspace_.removed(id) && host.service(models::consul::server_service) != nullptr) return Liveness::left;
-  if (const auto known = nodes.find(id); known != nodes.end()) {
-    if (known->second == NodeState::unknown) return std::nullopt;
-    return known->second == NodeState::alive  ? Liveness::alive
-           : known->second == NodeState::dead ? Liveness::failed
-                                              : Liveness::left;
-  }
-  if (members.find(id) != nullptr) return std::nullopt;
-  // It came with a snapshot, and a new node may take its name and its services. Or it has just joined the
-  // pool, and the news is on its way.
-  constexpr Duration time_to_be_known = 5s;
+  // One that is neither in the pool nor a member came with a snapshot. A new node may take its name and its
+  // services. Or it has just joined, and the news is on its way.
+  const auto known = nodes.find(id);
+  const NodeState state = known != nodes.end()          ? known->second
+                          : members.find(id) != nullptr ? NodeState::unknown
+                                                        : NodeState::dead;
+  if (state == NodeState::unknown) return std::nullopt;
+  if (state != NodeState::dead) return state == NodeState::alive ? Liveness::alive : Liveness::left;
+  // The pulse may give a node up after a pause of a second. That is too little to take its locks away.
+  constexpr Duration time_to_return = 4s;
   const auto now = std::chrono::steady_clock::now();
-  const auto since = strangers_[id] = before.contains(id) ? before.at(id) : now;
-  return now - since > time_to_be_known ? std::optional(Liveness::failed) : std::nullopt;
+  const auto since = missing_[id] = before.contains(id) ? before.at(id) : now;
+  return now - since > time_to_return ? std::optional(Liveness::failed) : std::nullopt;
 }
 
 // A verdict that does not reach the log is found anew if it still holds.
 void ConsulVerdicts::judge(const NodeStates& nodes) {
-  const Strangers before = std::exchange(strangers_, {});
+  const Missing before = std::exchange(missing_, {});
   if (keyspace_.leader() != keyspace_.self() || round_.use_count() > 1) return;
   const auto status = keyspace_.status();
   if (status.membership_index > status.applied) return;  // a change that may still be undone

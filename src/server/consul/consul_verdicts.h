@@ -21,18 +21,18 @@ class ConsulVerdicts {
   void judge(const NodeStates& nodes);  // about twice a second
 
  private:
-  using Strangers = std::map<NodeId, std::chrono::steady_clock::time_point>;  // since when
+  using Missing = std::map<NodeId, std::chrono::steady_clock::time_point>;  // since when
 
   [[nodiscard]] std::optional<models::consul::Liveness> verdict(const models::consul::Host& host,
                                                                 const NodeStates& nodes,
                                                                 const Membership& members,
-                                                                const Strangers& before);
+                                                                const Missing& before);
 
   runtime::Keyspace& keyspace_;
   const models::consul::ConsulModel& model_;
   std::vector<std::string> agents_;  // by name; most nodes of a large catalog may have none
   std::uint64_t agents_index_ = 0;
-  Strangers strangers_;
+  Missing missing_;
   std::shared_ptr<bool> round_ = std::make_shared<bool>();  // each verdict under way holds a copy
 };
 
