@@ -1,0 +1,25 @@
+// [keyspace.redis] of a configuration file. The names are Redis's where it has the setting.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "core/time.h"
+
+namespace quorate::server {
+
+class Section;
+struct Keyspace;
+
+struct Redis {
+  // Not the password itself: a pool tells everybody the settings of its keyspaces.
+  std::string password_file;
+  std::uint64_t maxclients = 10'000;
+  Duration timeout = 24h;  // of an idle connection; its client may be gone without a word
+};
+
+// Of the table of a keyspace whose other settings have been read.
+void check_redis(Section& section, const Keyspace& keyspace);
+[[nodiscard]] Redis redis_of(const Keyspace& keyspace);  // whose table was checked
+
+}  // namespace quorate::server
