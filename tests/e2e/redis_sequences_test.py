@@ -1,0 +1,182 @@
+#!/usr/bin/env python3
+"""Generated commands, right and wrong, get the same replies from Quorate as from Debian's redis-server.
+
+  redis_sequences_test.py [FIRST_SEED [SEEDS]]"""
+import random
+import sys
+import tempfile
+from typing import Any
+
+from cluster import run
+from resp import Client, Line, Node, real_redis
+
+# K: a key, F: a field or member, V: a value, N: a number, P: a pattern, T: seconds, M: milliseconds, D: a date in seconds,
+# E: one in milliseconds, X and Y: a key and a field for floats, R: a float, L: many members, C: a count of all or none.
+# a|b: one of them. [a,b]: perhaps. a*: up to three times.
+GRAMMAR = '''
+get K; set K V; set K N; set K V [nx|xx] [get] [ex,T|px,M|exat,D|pxat,E|keepttl] [nx|keepttl|ex|nonsense]; setnx K V; setex K T V
+psetex K M V; getset K V; getdel K; getex K [ex,T|px,M|exat,D|pxat,E|persist] [persist|nx]; mget K K*; mset K V K,V*; msetnx K V K,V*
+append K V; strlen K; getrange K N N; substr K N N; setrange K -1|0|3|40|x V; incr K; decr K; incrby K N; decrby K N; incrbyfloat X R
+del K K*; unlink K; exists K K*; touch K K*; type K; rename K K; renamenx K K; persist K; ttl K; pttl K; expiretime K; pexpiretime K
+expire K T [nx|xx|gt|lt] [xx|gt|what]; pexpire K M [gt|lt]; expireat K D [nx|gt|lt]; pexpireat K E [xx|gt|lt]
+keys P; scan 0|x count 1000|0|x [match,P] [type,set|type,HASH|type]; dbsize; randomkey; ping [V]; echo V; select 0|0|0|1|16|x
+hset K F V F,V*; hset K F N; hset K L; hmset K F V; hsetnx K F V; hget K F; hmget K F F*; hdel K F F*; hdel K L; hlen K; hstrlen K F
+hexists K F; hkeys K; hvals K; hgetall K; hincrby K F N; hincrbyfloat X Y R; hscan K 0 count 1000 [match,P|type,set]
+hrandfield K [N]; hrandfield K C [withvalues|what]; sadd K F F*; sadd K F F*; sadd K L; srem K F F*; srem K L; sismember K F
+smismember K F F*; scard K; smembers K; spop K C [x]; srandmember K [N]; srandmember K C; smove K K F; sscan K 0 count 1000 [match,P]
+sinter K K*; sunion K K*; sdiff K K*; sinterstore K K K*; sunionstore K K K*; sdiffstore K K K*; sintercard 0|1|2 K K [limit,N]
+nonsense V*; auth V; auth default|other V; client getname; client setname F; unwatch
+'''
+TEMPLATES = [each.split() for each in GRAMMAR.strip().replace('\n', ';').split(';')]
+NOT_IN_TRANSACTIONS = ('select', 'auth', 'client')  # Quorate refuses these there
+UNORDERED = ('keys', 'hkeys', 'hvals', 'smembers', 'sinter', 'sunion', 'sdiff', 'spop')
+seeds = range(1, 7)
+
+
+class Generator:
+    def __init__(self, seed: int) -> None:
+        self.random = random.Random(seed)
+        self.lengths = self.random.sample(range(1, 100_000), 10_000)  # no two ends are near each other
+
+    def time(self, unit: int, base: int = 0) -> object:
+        if self.random.random() < 0.2:
+            return self.random.choice([0, -5, 'x', 1.5, 1 if base else -1, 2**63 - 1 if not base or unit == 1 else 0])
+        return (base + self.lengths.pop() * 10_000) * unit
+
+    def words(self, token: str) -> list[object]:
+        pick = self.random.choice
+        if token.startswith('['):
+            return self.words(token[1:-1]) if self.random.random() < 0.4 else []
+        if token.endswith('*'):
+            return [word for _ in range(self.random.randrange(4)) for word in self.words(token[:-1])]
+        if '|' in token:
+            return self.words(pick(token.split('|')))
+        if ',' in token:
+            return [word for part in token.split(',') for word in self.words(part)]
+        if token == 'L':
+            return list(self.random.sample(range(300), 200))
+        if token in ('T', 'M', 'D', 'E'):
+            return [self.time(1 if token in 'TD' else 1000, 4_000_000_000 if token in 'DE' else 0)]
+        choices: dict[str, list[object]] = {
+            'K': ['a', 'b', 'c', 'ab', 'A', '', 'k\r\n\0[é'], 'F': ['f', 'g', 'h', 1, 2, '', 'f g', 'long' * 250],
+            'V': ['', 'v', 'text\r\n', 7, '007', ' 1', 'x' * 1500], 'X': ['float', 'floats'], 'Y': ['f', 'g'],
+            'N': [0, 1, 2, -1, -3, 10, -100, 100, 'x', '+1', '', '-0', 2**63], 'C': [0, 1000, 1000, 'x'],
+            'R': [1, '-2.5', '.25', '1e2', '+3.', '5E-1', 'x', '', '1 '],
+            'P': ['*', 'a*', '?', '[a-c]', '[^a]*', '*b', '\\a', '[c-a', '1?', '*\\[*', '[]', '[\\]f]', '*[0-4]*9']}
+        if token in choices:
+            return [pick(choices[token])]
+        return [token.upper() if self.random.random() < 0.3 else token]
+
+    def command(self) -> Line:
+        line = [word for token in self.random.choice(TEMPLATES) for word in self.words(token)]
+        if line[0] in ('incrby', 'decrby', 'hincrby') and self.random.random() < 0.4:
+            line[-1] = self.random.choice([2**63 - 1, -2**63])
+        if self.random.random() < 0.03 and str(line[0]).lower() not in ('client', 'spop', 'hscan', 'sscan', 'scan'):
+            line = line[:-1] or line
+        return line
+
+    def pipeline(self) -> list[Line]:
+        chance = self.random.random()
+        lines = [self.command() for _ in range(self.random.randrange(1, 12))]
+        if chance < 0.25:
+            inner = [line for line in lines[:4] if str(line[0]).lower() not in NOT_IN_TRANSACTIONS]
+            return [['multi'], *inner, ['discard' if chance < 0.02 else 'exec']]
+        if chance < 0.4:
+            return [['watch', *self.words('K'), *self.words('[K]')], *lines[:1]]
+        if chance < 0.42:  # Quorate takes a flush for a change of a watched key that is absent
+            return [['unwatch'], [self.random.choice(['flushdb', 'flushall']), *self.words('[sync|async|what]')]]
+        return [['exec'], ['discard'], *lines] if chance < 0.44 else lines
+
+
+def in_pairs(elements: list[Any]) -> list[Any]:
+    return sorted(zip(elements[::2], elements[1::2], strict=True))
+
+
+def normal(line: Line, reply: tuple[str, Any]) -> object:
+    """Without what Redis leaves open: order, and what is picked at random."""
+    name, (kind, value) = str(line[0]).lower(), reply
+    if kind == '-' or value is None or value == 'QUEUED':
+        return reply
+    if name in UNORDERED:
+        return kind, sorted(value)
+    if name == 'hgetall':
+        return kind, in_pairs(value)
+    if name.endswith('scan'):
+        return value[0], (in_pairs if name == 'hscan' else sorted)(value[1][1])
+    if name in ('hrandfield', 'srandmember') and line[2:3] == [1000]:
+        return kind, in_pairs(value) if len(line) == 4 and value and value[0][0] == '$' else sorted(value)
+    if name in ('hrandfield', 'srandmember', 'randomkey'):
+        return kind, len(value) if kind == '*' else 0
+    return reply
+
+
+def same(line: Line, ours: tuple[str, Any], theirs: tuple[str, Any]) -> bool:
+    name = str(line[0]).lower()
+    if name.endswith(('ttl', 'expiretime')) and ours[0] == theirs[0] == ':' and min(ours[1], theirs[1]) > 0:
+        return bool(abs(ours[1] - theirs[1]) < (600_000 if name.startswith('p') else 600))
+    return normal(line, ours) == normal(line, theirs)
+
+
+def compare(ports: tuple[int, int], seed: int) -> set[str]:
+    """Two clients take turns. Gives the commands that succeeded."""
+    generator = Generator(seed)
+    pairs = [[Client(port) for port in ports] for _ in range(2)]
+    for client in pairs[0]:
+        client('flushall')
+    for client in pairs[1]:
+        client('hello', 3)
+    succeeded = set()
+    for _ in range(300):
+        lines, pair = generator.pipeline(), generator.random.choice(pairs)
+        if str(lines[-1][0]).startswith('flush'):
+            for each in (*pairs[0], *pairs[1]):
+                each('unwatch')
+        for client in pair:
+            client.send(*lines)
+        replies = [(line, pair[0].typed(), pair[1].typed()) for line in lines]
+        _, ours, theirs = replies[-1]
+        if lines[-1] == ['exec'] and isinstance(ours[1], list) and isinstance(theirs[1], list):
+            replies[-1:] = zip(lines[1:-1], ours[1], theirs[1], strict=True)
+            succeeded.add('exec')
+        for line, ours, theirs in replies:
+            assert same(line, ours, theirs), f'seed {seed}: {line!s:.300}\nQuorate: {ours!s:.300}\nRedis:   {theirs!s:.300}'
+            if ours[0] != '-' and ours[1] != 'QUEUED':
+                succeeded.add(str(line[0]).lower())
+    return succeeded
+
+
+def generated_commands_get_the_same_replies() -> None:
+    succeeded = set().union(*(compare(both, seed) for seed in seeds))
+    untried = set(Client(both[0])('command', 'list')) - succeeded
+    assert untried <= {'command', 'config', 'delex', 'hello', 'info', 'quit', 'quorate', 'reset', 'time'}, untried
+
+
+def every_command_of_redis_is_there_or_refused_with_a_reason() -> None:
+    client = Client(both[0])
+    ours = {each[0]: each for each in client('command')}
+    for name, arity, flags, *keys in (each[:6] for each in Client(both[1])('command')):
+        if name not in ours:
+            assert client.refusal(name).startswith(f"ERR unknown command '{name}': Quorate "), name
+            continue
+        assert [arity, [flag for flag in flags if flag in ('write', 'readonly', 'denyoom')], *keys] == ours[name][1:6], name
+
+
+def broken_requests_get_the_same_replies() -> None:
+    for text in (b'PING\r\n\r\n  echo "a\\x41\\n" \necho \'b\\\'\'\n', b'echo "a\n', b'echo "a"b\n', b'*x\r\n', b'*0\r\n*-1\r\n',
+                 b'*1\r\n+a\r\n', b'*1\r\n$-1\r\n', b'*1\r\n$01\r\n', b'POST / HTTP/1.1\r\n', b'multi\nmulti\nwatch a\nexec\n',
+                 b'multi\nreset\nexec\n', b'hello 4\nhello x\nhello 3 what\n'):
+        replies = []
+        for port in both:
+            client = Client(port)
+            client.socket.sendall(text + b'quit\r\n')
+            replies.append(client.file.read())
+        assert replies[0] == replies[1], (text, replies)
+
+
+if __name__ == '__main__':
+    if sys.argv[1:]:
+        seeds = range(int(sys.argv[1]), sum(map(int, [*sys.argv[1:], len(seeds)][:2])))
+    with tempfile.TemporaryDirectory() as folder, Node(folder, 'n1') as node, real_redis(folder) as real:
+        both = (node.port, real)
+        sys.exit(run([generated_commands_get_the_same_replies, every_command_of_redis_is_there_or_refused_with_a_reason,
+                      broken_requests_get_the_same_replies]))
