@@ -11,6 +11,8 @@ TEST(RedisModel, RunsUnderEveryProtocolWithAllFaults) {
   options.model = "redis";
   for (const auto& protocol : registry::served()) {
     options.protocol = protocol;
+    options.changes.clear();
+    if (options.byzantine()) options.changes.assign(registry::served().begin(), registry::served().end());
     run_seeds(options, 1, 3, 1, [&options](const Result& result) {
       EXPECT_TRUE(result.ok) << result.property << ": " << result.failure << "\n"
                              << reproduce(options, result.seed);
