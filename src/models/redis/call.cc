@@ -37,10 +37,11 @@ std::optional<std::int64_t> Call::integer(std::size_t at) {
 }
 
 std::optional<std::uint64_t> Call::cursor(std::size_t at) {
-  const char* end = words[at].data() + words[at].size();
+  const std::string_view word = words[at];
   std::uint64_t number = 0;
-  const auto parsed = std::from_chars(words[at].data(), end, number);
-  if (parsed.ec != std::errc() || parsed.ptr != end) return refuse(reply, "ERR invalid cursor");
+  const auto parsed = std::from_chars(word.data(), word.data() + word.size(), number);
+  if (parsed.ec != std::errc() || parsed.ptr != word.data() + word.size())
+    return refuse(reply, "ERR invalid cursor");
   return number;
 }
 

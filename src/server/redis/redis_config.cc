@@ -26,7 +26,7 @@ Redis read_redis(Section& of_keyspace) {
 
 void check_redis(Section& section, const Keyspace& keyspace) {
   if (keyspace.model != "redis") {
-    if (const auto* node = section.raw().get("redis"))
+    if (const auto* node = section.find("redis"))
       section.fail(*node, "redis", "is for keyspaces whose model is \"redis\"");
     return;
   }
