@@ -1,0 +1,12 @@
+// A keyspace with Ethereum's model: its JSON-RPC port, its genesis and its metrics.
+#pragma once
+
+#include "models/model.h"
+#include "server/service.h"
+
+namespace quorate::server {
+
+[[nodiscard]] std::unique_ptr<models::Model> make_ethereum_model(std::uint64_t answer_bytes);
+[[nodiscard]] std::unique_ptr<Service> serve_ethereum(const Served& served);
+
+}  // namespace quorate::server
