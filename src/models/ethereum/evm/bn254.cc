@@ -1,4 +1,4 @@
-// Written to be short: points are affine, and the field of degree 12 is polynomials in w with w^6 = 9 + i.
+// The field of degree 12 is polynomials in w, with w^6 = 9 + i.
 #include "models/ethereum/evm/bn254.h"
 
 #include <algorithm>
@@ -95,12 +95,45 @@ struct Point {  // (0, 0) is the point at infinity
     if (infinite() || other.infinite()) return infinite() ? other : *this;
     return x == other.x && y + other.y == Field() ? Point() : plus(other, slope_to(other));
   }
-  Point operator*(const Word& factor) const {
-    Point sum;
-    for (unsigned bit = factor.bits(); bit-- != 0;) sum = factor.bit(bit) ? sum + sum + *this : sum + sum;
-    return sum;
+};
+
+// The point (x / z^2, y / z^3). Its sums need no inverse.
+template <class Field>
+struct Jacobian {
+  Field x = {};
+  Field y = {};
+  Field z = {};  // 0: the point at infinity
+
+  void twice() {
+    const auto two = [](const Field& value) { return value + value; };
+    const Field xx = x * x, yy = y * y, slope = two(xx) + xx, shift = two(two(x * yy));
+    z = two(y * z);
+    x = slope * slope - two(shift);
+    y = slope * (shift - x) - two(two(two(yy * yy)));
+  }
+  void add(const Point<Field>& other) {
+    if (z == Field()) return void(*this = {other.x, other.y, Field{{1}}});
+    const Field zz = z * z, run = other.x * zz - x, rise = other.y * zz * z - y;
+    if (run == Field() && rise == Field()) return twice();
+    const Field square = run * run, cube = square * run, shift = x * square;
+    z = z * run;
+    x = rise * rise - cube - shift - shift;
+    y = rise * (shift - x) - y * cube;
   }
 };
+
+template <class Field>
+Point<Field> operator*(const Point<Field>& point, const Word& factor) {
+  if (point.infinite()) return point;
+  Jacobian<Field> sum;
+  for (unsigned bit = factor.bits(); bit-- != 0;) {
+    sum.twice();
+    if (factor.bit(bit)) sum.add(point);
+  }
+  if (sum.z == Field()) return {};
+  const Field inverse = sum.z.inverse(), square = inverse * inverse;
+  return {sum.x * square, sum.y * square * inverse};
+}
 
 std::optional<Point<Fp>> point_at(std::string_view input, std::size_t offset) {
   const Point<Fp> point{{word_at(input, offset)}, {word_at(input, offset + 32)}};

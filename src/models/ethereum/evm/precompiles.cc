@@ -171,7 +171,7 @@ Output in_one_step(unsigned number, std::string_view input, Pace& pace) {
     case ripemd160: return ripemd(input);
     case identity: return std::string(input);
     case ecadd: return bn254::add(input);
-    default: pace.spend(1000); return bn254::multiply(input);
+    default: pace.spend(200); return bn254::multiply(input);
   }
 }
 

@@ -28,6 +28,7 @@ Division divide(const std::uint64_t* limbs, mp_size_t count, const Word& by) {
     std::copy_n(limbs, above, result.remainder.limb);
     return result;
   }
+  if (above == 1) return {limbs[0] / by.low(), limbs[0] % by.low()};
   std::uint64_t quotient[8] = {};
   mpn_tdiv_qr(quotient, result.remainder.limb, 0, limbs, above, by.limb, below);
   std::copy_n(quotient, 4, result.quotient.limb);
