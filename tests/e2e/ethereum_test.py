@@ -222,6 +222,22 @@ def a_dead_member_is_replaced_and_a_snapshot_is_restored() -> None:
         assert node.send(ALICE.sign(2, COUNTER, data=word(1)))['logs'][0]['data'] == word(7)
 
 
+def a_member_joins_among_liars() -> None:
+    with Network(GENESIS, 4, 'pbft', 'admin_token = "secret"') as network:
+        first, second, *_ = network.start()
+        receipt = first.send(ALICE.sign(0, COUNTER, data=word(5)))
+        peers = json.dumps([f'{number + 1}=127.0.0.1:{node.peer}' for number, node in enumerate(network.nodes)])
+        new = Node(network.folder, 5)
+        new.configure(f'name = "n5"\njoin = true\nlisten = "127.0.0.1:{new.peer}"\npeers = {peers}', 'pbft', '')
+        first.headers = second.headers = {'Authorization': 'Bearer secret'}
+        wait_for('one vote', lambda: 'ask more of them' in first.refusal('quorate_addMember', f'127.0.0.1:{new.peer}'), 120)
+        wait_for('the second', lambda: second.call('quorate_addMember', f'127.0.0.1:{new.peer}'), 120)
+        network.nodes.append(new)
+        network.start()
+        assert new.send(ALICE.sign(0, COUNTER, data=word(5))) == receipt
+        assert new.send(ALICE.sign(1, COUNTER, data=word(1)))['logs'][0]['data'] == word(6)
+
+
 def dev_prints_accounts_and_commands_that_work() -> None:
     with tempfile.TemporaryDirectory() as folder:
         cluster = Cluster(folder + '/data', '--model', 'ethereum', '--nodes', '1')
@@ -245,7 +261,7 @@ TESTS = [a_contract_is_deployed_called_and_read_at_every_block, what_is_wrong_is
          subscriptions_tell_of_each_block_in_order, an_endless_contract_stalls_nothing, raft_outlives_its_leader,
          pbft_outlives_its_leader, hotstuff_outlives_its_leader, one_member_can_not_choose_the_genesis_among_liars,
          a_bad_genesis_keeps_the_node_from_starting, a_dead_member_is_replaced_and_a_snapshot_is_restored,
-         dev_prints_accounts_and_commands_that_work]
+         a_member_joins_among_liars, dev_prints_accounts_and_commands_that_work]
 
 if __name__ == '__main__':
     sys.exit(run([test for test in TESTS if all(given in test.__name__ for given in sys.argv[1:])]))
