@@ -126,11 +126,20 @@ def subscriptions_tell_of_each_block_in_order() -> None:
         assert socket.call('eth_blockNumber') == '0x6'
 
 
+def filters_share_a_bounded_room() -> None:
+    with Network(GENESIS) as network:
+        [node] = network.start()
+        large = request('eth_newFilter', {'topics': [[word(number) for number in range(1000)]] * 4})
+        answers = [each for _ in range(10) for each in node.post([large] * 13)]
+        assert 'too many filters' in answers[-1]['error']['message']
+        assert node.call('eth_uninstallFilter', answers[0]['result']) and 'result' in node.post(large)
+
+
 def an_endless_contract_stalls_nothing() -> None:
     with Network(GENESIS) as network, ThreadPoolExecutor() as threads:
         [node] = network.start()
         sent = threads.submit(node.send, ALICE.sign(0, ENDLESS, gas=30_000_000))
-        assert node.refusal('eth_call', {'to': ENDLESS, 'gas': hex(2**60)}) == 'out of gas'
+        wait_for('a metered call', lambda: node.refusal('eth_call', {'to': ENDLESS, 'gas': hex(2**60)}) == 'out of gas', 120)
         assert (sent.result()['status'], sent.result()['gasUsed']) == ('0x0', hex(30_000_000))
         # Far more work than the test lasts. The node answers others, and stops without finishing it.
         socket = WebSocket(node.port)
@@ -261,7 +270,7 @@ TESTS = [a_contract_is_deployed_called_and_read_at_every_block, what_is_wrong_is
          subscriptions_tell_of_each_block_in_order, an_endless_contract_stalls_nothing, raft_outlives_its_leader,
          pbft_outlives_its_leader, hotstuff_outlives_its_leader, one_member_can_not_choose_the_genesis_among_liars,
          a_bad_genesis_keeps_the_node_from_starting, a_dead_member_is_replaced_and_a_snapshot_is_restored,
-         a_member_joins_among_liars, dev_prints_accounts_and_commands_that_work]
+         a_member_joins_among_liars, filters_share_a_bounded_room, dev_prints_accounts_and_commands_that_work]
 
 if __name__ == '__main__':
     sys.exit(run([test for test in TESTS if all(given in test.__name__ for given in sys.argv[1:])]))

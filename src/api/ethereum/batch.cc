@@ -9,6 +9,7 @@ namespace quorate::api::ethereum {
 namespace {
 
 constexpr std::size_t most_in_batch = 1000;
+constexpr const char* port_is_full = "this node holds too many requests and answers; try again";
 
 const boost::json::value* member_of(const boost::json::value& request, const char* name) {
   return request.is_object() ? request.get_object().if_contains(name) : nullptr;
@@ -36,6 +37,8 @@ void Batch::begin(Ledger& ledger, Turns& turns, std::weak_ptr<Asker> asker, std:
     asker.lock()->answer(response("null", failure(code, why)), {});
   };
   const auto batch = std::make_shared<Batch>(ledger, turns, asker);
+  if (!batch->backlog_->takes(text.size())) return refuse(Error::over_limit, port_is_full);
+  batch->hold(text.size());
   if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
   boost::json::error_code error;
   batch->message_ = boost::json::parse(text, error);
@@ -57,6 +60,11 @@ void Batch::begin(Ledger& ledger, Turns& turns, std::weak_ptr<Asker> asker, std:
     batch->current_ = outcome.has_value();
     if (!batch->asker_.expired()) batch->take_turn();
   });
+}
+
+void Batch::hold(std::size_t bytes) {
+  held_ += bytes;
+  backlog_->bytes += bytes;
 }
 
 void Batch::take_turn() {
@@ -114,8 +122,7 @@ Plan Batch::plan(const boost::json::value& request) {
   }
   const auto asker = asker_.lock();
   if (bytes_ > most_answer_bytes) throw Error{Error::over_limit, "the answers to this batch exceed 25 MiB"};
-  if (asker->backlogged())
-    throw Error{Error::over_limit, "too many answers wait for their clients; try again"};
+  if (backlog_->full()) throw Error{Error::over_limit, port_is_full};
   if (method->needs == Method::Needs::operator_) {
     if (std::string why = asker->why_no_operator(); !why.empty()) throw Error{Error::refused, std::move(why)};
   } else if (method->needs != Method::Needs::nothing) {
@@ -138,6 +145,7 @@ void Batch::note(std::size_t index, const Answer& answer) {
     answers_[index] =
         response(id == nullptr || id->is_structured() ? "null" : boost::json::serialize(*id), answer);
   bytes_ += answers_[index].size();
+  hold(answers_[index].size());
   const auto asker = asker_.lock();
   if (++answered_ < answers_.size() || !asker) return;
   if (!message_.is_array() || bytes_ == 0) return asker->answer(std::move(answers_[0]), subscriptions_);

@@ -8,6 +8,7 @@
 
 #include "api/ethereum/methods.h"
 #include "api/ethereum/turns.h"
+#include "api/http/exchange.h"
 
 namespace quorate::api::ethereum {
 
@@ -16,7 +17,8 @@ class Asker {
  public:
   virtual ~Asker() = default;
   [[nodiscard]] virtual std::string why_no_operator() const = 0;  // empty: it is one
-  [[nodiscard]] virtual bool backlogged() const = 0;              // the port holds too many unread answers
+  // Of its port. Messages and answers count there while they are worked on, too.
+  [[nodiscard]] virtual std::shared_ptr<http::Backlog> backlog() const = 0;
   [[nodiscard]] virtual std::string subscribe(const Given& params) = 0;  // gives the id
   virtual bool unsubscribe(std::string_view id) = 0;
   // `text` is empty if all were notifications. The subscriptions may tell their news from now on.
@@ -28,9 +30,13 @@ class Batch : public std::enable_shared_from_this<Batch> {
   // The work ends when the asker is gone. The ledger and the turns must outlive the asker.
   static void begin(Ledger& ledger, Turns& turns, std::weak_ptr<Asker> asker, std::string_view text);
   Batch(Ledger& ledger, Turns& turns, std::weak_ptr<Asker> asker)
-      : ledger_(ledger), turns_(turns), asker_(std::move(asker)) {}
+      : ledger_(ledger), turns_(turns), asker_(std::move(asker)), backlog_(asker_.lock()->backlog()) {}
+  ~Batch() { backlog_->bytes -= held_; }
+  Batch(const Batch&) = delete;
+  Batch& operator=(const Batch&) = delete;
 
  private:
+  void hold(std::size_t bytes);
   void take_turn();
   bool work();
   [[nodiscard]] Plan plan(const boost::json::value& request);
@@ -40,6 +46,8 @@ class Batch : public std::enable_shared_from_this<Batch> {
   Ledger& ledger_;
   Turns& turns_;
   std::weak_ptr<Asker> asker_;
+  std::shared_ptr<http::Backlog> backlog_;
+  std::size_t held_ = 0;
   boost::json::value message_;
   std::span<const boost::json::value> requests_;
   bool current_ = true;  // false: too few members answered

@@ -17,7 +17,7 @@ class Conversation final : public Asker, public std::enable_shared_from_this<Con
   void hang_up();
 
   [[nodiscard]] std::string why_no_operator() const override { return port_.why_no_operator(*exchange_); }
-  [[nodiscard]] bool backlogged() const override { return port_.backlog->full(); }
+  [[nodiscard]] std::shared_ptr<http::Backlog> backlog() const override { return port_.backlog; }
   [[nodiscard]] std::string subscribe(const Given& params) override;
   bool unsubscribe(std::string_view id) override;
   void answer(std::string text, const std::vector<std::string>& subscriptions) override;

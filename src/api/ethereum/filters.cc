@@ -10,7 +10,9 @@ namespace {
 
 constexpr std::size_t most_logs = 10'000;
 constexpr std::size_t most_alternatives = 1000;
-constexpr std::size_t most_filters = 4096;
+// A filter takes room for each of its addresses and topics, and some for itself.
+constexpr std::size_t room_of_a_port = 500'000;
+constexpr std::size_t room_of_a_filter = 10;
 constexpr std::uint64_t blocks_in_a_poll = 1024;
 
 // One value, or a list of them. A null in a list of topics stands for any.
@@ -142,7 +144,8 @@ Plan logs_of_filter(Ledger& ledger, const Given& params) {
 Filter::Filter(const Ledger& ledger, Kind its_kind, const Given& criteria)
     : kind(its_kind),
       wanted(criteria_in(ledger, criteria)),
-      next(kind == Kind::arrivals ? ledger.sequencer.arrivals() : ledger.height() + 1) {}
+      next(kind == Kind::arrivals ? ledger.sequencer.arrivals() : ledger.height() + 1),
+      room(ledger.filters.reserve(wanted)) {}
 
 bool Filter::behind(const Ledger& ledger) const {
   return kind == Kind::arrivals ? next < ledger.sequencer.arrivals() : next <= ledger.height();
@@ -181,12 +184,23 @@ std::string new_filter_id() {
   return hex_quantity(Word(0, 0, half() | 1ULL << 63U, half()));
 }
 
-std::string Filters::add(Filter filter) {
+std::shared_ptr<void> Filters::reserve(const Criteria& criteria) {
+  std::size_t room = room_of_a_filter + criteria.emitters.size();
+  for (const auto& each : criteria.topics) room += each.size();
   const auto now = std::chrono::steady_clock::now();
-  std::erase_if(all_, [now](const auto& each) { return now - each.second.asked > 5min; });
-  if (all_.size() >= most_filters)
-    throw Error{Error::over_limit, "this node has 4,096 filters; uninstall some"};
-  return all_.emplace(new_filter_id(), Kept{std::make_shared<Filter>(std::move(filter)), now}).first->first;
+  if (*taken_ + room > room_of_a_port && now - swept_ > 1s) {
+    swept_ = now;
+    std::erase_if(all_, [now](const auto& each) { return now - each.second.asked > 5min; });
+  }
+  if (*taken_ + room > room_of_a_port)
+    throw Error{Error::over_limit, "this node has too many filters and subscriptions; end some"};
+  *taken_ += room;
+  return {nullptr, [taken = taken_, room](void*) { *taken -= room; }};
+}
+
+std::string Filters::add(Filter filter) {
+  Kept kept{std::make_shared<Filter>(std::move(filter)), std::chrono::steady_clock::now()};
+  return all_.emplace(new_filter_id(), std::move(kept)).first->first;
 }
 
 std::shared_ptr<Filter> Filters::find(std::string_view id) {

@@ -27,7 +27,8 @@ struct Filter {
 
   Kind kind;
   Criteria wanted;
-  std::uint64_t next;  // block, or arrival
+  std::uint64_t next;          // block, or arrival
+  std::shared_ptr<void> room;  // that it takes at its port
 };
 
 // What the filter has not told yet, or the beginning of that if it is much.
@@ -35,9 +36,10 @@ Stepwise<std::vector<std::string>> take_changes(Ledger& ledger, std::shared_ptr<
 
 [[nodiscard]] std::string new_filter_id();  // that nobody can guess
 
-// Those that clients poll.
+// Those that clients poll, and the room that they share with subscriptions.
 class Filters {
  public:
+  [[nodiscard]] std::shared_ptr<void> reserve(const Criteria& criteria);  // until the result is dropped
   [[nodiscard]] std::string add(Filter filter);
   [[nodiscard]] std::shared_ptr<Filter> find(std::string_view id);
   bool remove(std::string_view id) { return all_.erase(std::string(id)) != 0; }
@@ -48,6 +50,8 @@ class Filters {
     std::chrono::steady_clock::time_point asked;
   };
   std::map<std::string, Kept, std::less<>> all_;
+  std::chrono::steady_clock::time_point swept_;
+  std::shared_ptr<std::size_t> taken_ = std::make_shared<std::size_t>(0);
 };
 
 }  // namespace quorate::api::ethereum
