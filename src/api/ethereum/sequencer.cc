@@ -21,7 +21,7 @@ std::uint64_t seconds_since_1970() {
 // With the numbers that a person needs to put it right.
 std::string explained(Refusal why, const model::Transaction& transaction, const model::Environment& block,
                       const model::Account& sender) {
-  const std::string words = to_string(why);
+  std::string words = to_string(why);
   const auto with = [&words](const char* what, const Word& wanted, const Word& given) {
     return fmt::format("{}: {} {}, the transaction has {}", words, what, decimal(wanted), decimal(given));
   };
