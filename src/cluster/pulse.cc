@@ -20,8 +20,8 @@ void Pulse::follow_atlas() {
   for (const auto& [id, row] : atlas.nodes()) {
     if (row.duty == Duty::removed || id == site_->self()) continue;
     // The gossip takes those that it begins with for alive, and says so if they are not.
-    seen_.try_emplace(id,
-                      Seen{protocol_ ? Standing::suspect : Standing::alive, site_->now(), {}, !protocol_});
+    const Seen at_first{protocol_ ? Standing::suspect : Standing::alive, site_->now(), {}, !protocol_};
+    if (seen_.try_emplace(id, at_first).second) step(Ask<dissemination::Request>{dissemination::Meet{id}});
   }
   if (!protocol_) start();
 }

@@ -35,7 +35,10 @@ struct Publish {
   bool erase = false;
 };
 struct Leave {};  // this node goes, and says so
-using Request = std::variant<Publish, Leave>;
+struct Meet {     // the host has learnt of this node, and the protocol may not have
+  NodeId node;
+};
+using Request = std::variant<Publish, Leave, Meet>;
 
 // Events.
 struct Delivered {  // also at the node that published it
@@ -55,6 +58,7 @@ using Event = std::variant<Delivered, PeerState>;
 
 BOOST_DESCRIBE_STRUCT(Publish, (), (key, value, erase))
 BOOST_DESCRIBE_STRUCT(Leave, (), ())
+BOOST_DESCRIBE_STRUCT(Meet, (), (node))
 BOOST_DESCRIBE_STRUCT(Delivered, (), (key, value, erased, stamp))
 BOOST_DESCRIBE_STRUCT(PeerState, (), (node, standing, incarnation, state))
 

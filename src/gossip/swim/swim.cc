@@ -1,3 +1,5 @@
+#include "gossip/swim/swim.h"
+
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -5,7 +7,6 @@
 
 #include "core/alternatives.h"
 #include "core/codec.h"
-#include "gossip/swim/swim.h"
 
 namespace quorate::swim {
 namespace {
@@ -52,6 +53,8 @@ void Swim::step(Env& env, const Input<Message, Request>& input, Out& out) {
       if (!relayed_.empty()) out.set_timer(relay_timer, relayed_.begin()->second.until);
     }
   } else if (const auto* ask = std::get_if<Ask<Request>>(&input)) {
+    if (const auto* meet = std::get_if<dissemination::Meet>(&ask->request))
+      return ask_newcomer(meet->node, out);
     if (const auto* news = std::get_if<dissemination::Publish>(&ask->request)) {
       if (news->erase) {
         state_.erase(news->key.str());
@@ -182,6 +185,12 @@ void Swim::next_period(Env& env, Out& out) {
   end_probe(env, out);
   bury(env, out);
   ++periods_;
+  std::erase_if(newcomers_, [this](NodeId node) { return peers_.contains(node); });
+  if (!newcomers_.empty()) {
+    const NodeId next = newcomers_.front();
+    newcomers_.pop_front();
+    ask_newcomer(next, out);
+  }
   out.set_timer(period_timer, env.now + scaled(options_.period));
   const NodeId target = next_target(env);
   if (target.none()) return;
@@ -190,6 +199,15 @@ void Swim::next_period(Env& env, Out& out) {
   out.set_timer(answer_timer, env.now + scaled(settings_.round_trip * 2));
   const std::uint64_t stretch = options_.even_traffic ? 1 + peers_.size() / 4 : 1;
   if (periods_ % (options_.full_exchange * stretch) == 0) out.send(target, Everything{true, everything()});
+}
+
+// It is no peer yet: it may not have started, and is not suspected for that. One is asked again in each
+// period.
+void Swim::ask_newcomer(NodeId node, Out& out) {
+  if (node == settings_.self || peers_.contains(node) || (settings_.admits && !settings_.admits(node)))
+    return;
+  out.send(node, Ping{0, {myself()}});
+  newcomers_.push_back(node);
 }
 
 void Swim::forget_strangers() {
@@ -274,7 +292,7 @@ NodeId Swim::next_target(Env& env) {
 
 void Swim::on(Env& env, NodeId from, const Ping& m, Out& out) {
   apply_all(env, m.updates, out);
-  out.send(from, Ack{m.number, updates(from)});
+  out.send(from, Ack{m.number, m.number == 0 ? std::vector{myself()} : updates(from)});
   // The news of it may have come before it was admitted.
   if (settings_.admits && settings_.admits(from) && !peers_.contains(from))
     out.send(from, Everything{true, everything()});

@@ -31,7 +31,7 @@ struct Update {  // what somebody says of `node`
 };
 struct Ping {
   static constexpr const char* name = "Ping";
-  std::uint64_t number = 0;
+  std::uint64_t number = 0;  // 0: no probe; the answer is to say who it is from
   std::vector<Update> updates;
 };
 struct PingRequest {  // probe `node` for me
@@ -129,6 +129,7 @@ class Swim {
   [[nodiscard]] Update myself() const;
 
   void next_period(Env& env, Out& out);
+  void ask_newcomer(NodeId node, Out& out);
   void forget_strangers();
   void end_probe(Env& env, Out& out);
   void ask_helpers(Env& env, Out& out);
@@ -151,6 +152,7 @@ class Swim {
   dissemination::Settings settings_;
   Options options_;
   std::map<NodeId, Peer> peers_;
+  std::deque<NodeId> newcomers_;  // that the host has told of, and the gossip not yet
   std::deque<Rumour> rumours_;
   std::vector<NodeId> order_;  // of probes: each is probed once before any is again
   std::size_t next_ = 0;

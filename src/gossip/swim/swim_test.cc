@@ -119,6 +119,34 @@ TEST(Swim, ANodeWhoseNewsCameBeforeItsAdmissionIsAskedAgain) {
   EXPECT_FALSE(asks(Ping{3, {}}));
 }
 
+TEST(Swim, ANodeThatItsHostHasMetIsAskedUntilItAnswers) {
+  const NodeId self(1);
+  const NodeId other(2);
+  Rng rng(1);
+  Env env{Instant(1h), rng};
+  Swim node({.self = self, .members = {self}}, {});
+  Swim newcomer({.self = other, .members = {other}}, {});
+  Swim::Out out;
+  const auto only_message = [&] {
+    std::vector<Message> sent;
+    for (const auto& effect : out.take()) {
+      if (const auto* send = std::get_if<Send<Bytes>>(&effect))
+        sent.push_back(*codec::decode<Message>(send->message));
+    }
+    EXPECT_EQ(sent.size(), 1U);
+    return sent.at(0);
+  };
+  node.step(env, Ask<Swim::Request>{dissemination::Meet{other}}, out);
+  (void)only_message();  // it is lost
+  node.step(env, TimerFired{TimerId(1)}, out);
+  newcomer.step(env, Receive<Message>{self, only_message()}, out);
+  EXPECT_EQ(node.describe(), "sees 0 of 0 alive");
+  node.step(env, Receive<Message>{other, only_message()}, out);
+  EXPECT_EQ(node.describe(), "sees 1 of 1 alive");
+  node.step(env, TimerFired{TimerId(1)}, out);
+  EXPECT_NE(std::get<Ping>(only_message()).number, 0U) << "a probe, as of any peer";
+}
+
 // Its refutation is told so often, and may be lost each time.
 TEST(Swim, WhoeverTakesANodeForDeadHearsFromItThatItLives) {
   const NodeId self(1);
