@@ -14,6 +14,9 @@ namespace quorate::models {
 
 inline constexpr Duration longest_tick = 1s;  // a tick counts no more: nobody could commit for longer
 
+// An agreed clock that shows this or more may rest, and so its ticks count whole. It jumps here once.
+inline constexpr Duration resting_era{std::int64_t{1} << 60};
+
 struct Tick {
   ClockReading now;
   std::uint64_t behind = 0;  // ticks that counted, and that its proposer had applied when it read its clock
@@ -23,7 +26,8 @@ BOOST_DESCRIBE_STRUCT(Tick, (), (now, behind))
 // What passed between two readings. Those of two clocks have nothing in common.
 [[nodiscard]] inline Duration passed(const ClockReading& before, const ClockReading& now) {
   if (now.node != before.node || now.incarnation != before.incarnation) return {};
-  return std::clamp(now.shown - before.shown, Duration::zero(), longest_tick);
+  const bool rests = now.node.none() && now.shown >= resting_era;
+  return std::clamp(now.shown - before.shown, Duration::zero(), rests ? Duration::max() : longest_tick);
 }
 
 // `state` keeps `log_time`, `ticks` that counted, and `last_tick`. False: this one does not count, since
@@ -41,7 +45,7 @@ bool advance(State& state, const Tick& tick) {
 template <class State>
 bool advance(State& state, const Tick& tick, const std::optional<Duration>& agreed) {
   if (!agreed) return advance(state, tick);
-  const ClockReading now{.node = {}, .incarnation = 1, .shown = *agreed};
+  const ClockReading now{.node = {}, .incarnation = *agreed < resting_era ? 1U : 2U, .shown = *agreed};
   return now != state.last_tick && advance(state, Tick{now, state.ticks});
 }
 

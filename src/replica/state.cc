@@ -5,7 +5,9 @@
 #include <fmt/format.h>
 
 #include "core/codec.h"
+#include "models/wary.h"
 #include "proof/log.h"
+#include "quorum/quorum.h"
 #include "replica/bft/contexts.h"
 #include "replica/stored_sessions.h"
 #include "storage/transaction.h"
@@ -347,6 +349,10 @@ std::optional<Bytes> State::execute(const Command& command, models::Pace& pace) 
   pace_ = pace;
   const Entry& entry = waiting_.front();
   const auto time = is_signed(entry) ? std::optional(council_.time) : std::nullopt;
+  if (auto* wary = time && !half_done_ ? dynamic_cast<models::Wary*>(model_.get()) : nullptr) {
+    const auto voters = reached_.membership.voters();
+    wary->voters_are(voters, quorum::byzantine_faults(voters.size()));
+  }
   auto result = half_done_ ? model_->go_on()
                            : model_->begin_at({entry.index, entry.epoch, command.id.origin, time},
                                               command.body, *txn_, pace_);

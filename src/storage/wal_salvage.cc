@@ -150,6 +150,14 @@ Result<Wal::Salvage> salvage(Disk& disk, const Identity& identity) {
   return Salvaging(std::move(*file), last, identity).run();
 }
 
+Result<Wal::Salvage> abandon(Disk& disk) {
+  const auto names = disk.list();
+  if (!names) return std::unexpected(io_failure(names.error()));
+  std::uint64_t last = noted_newest(*names);
+  for (const auto& name : *names) last = std::max(last, parse_segment_name(name).value_or(0));
+  return Wal::Salvage{.records = {}, .last_segment = last};
+}
+
 IoResult<void> set_aside(Disk& disk, const std::vector<std::string>& names) {
   for (const auto& name : names) {
     if (!parse_damaged_name(name)) continue;

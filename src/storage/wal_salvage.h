@@ -17,6 +17,9 @@ namespace quorate::storage::wal {
 
 [[nodiscard]] std::expected<Wal::Salvage, WalError> salvage(Disk& disk, const Identity& identity);
 
+// Saves nothing. It only tells where a new log begins.
+[[nodiscard]] std::expected<Wal::Salvage, WalError> abandon(Disk& disk);
+
 // Renames the segments among `names` out of the log's way, and removes those set aside earlier.
 [[nodiscard]] IoResult<void> set_aside(Disk& disk, const std::vector<std::string>& names);
 

@@ -166,7 +166,9 @@ void Guard::pump(Env& env) {
   if (lacked_ <= applied) to_flush = std::max(to_flush, lacked_);
   if (common_.generation_is_over()) {
     to_flush = applied;
-    if (!std::exchange(end_told_, true)) standings_.tell_all();
+    const bool durable = flushes_.upto() >= applied;
+    if (durable) standings_.end_is_durable(applied);
+    if (durable && !std::exchange(end_told_, true)) standings_.tell_all();
   }
   if (to_flush > flushes_.upto()) flushes_.checkpoint();
   if (common_.generation_is_over()) return;

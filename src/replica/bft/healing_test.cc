@@ -76,6 +76,23 @@ TEST_P(Healing, ASlowClusterKeepsItsLeader) {
   EXPECT_GE(cluster.acknowledged.size(), 8U);
 }
 
+// Another member leaves on that word, and then helps nobody to commit that end again.
+TEST_P(Healing, AMemberTellsOfAnEndOnlyWhenACrashCanNotTakeItBack) {
+  Keyspace cluster(GetParam());
+  cluster.pass(100ms);
+  int told = 0;
+  cluster.passes = [&](NodeId from, NodeId, Bytes& frame) {
+    const auto standing = frame_of<Standing>(frame);
+    if (!standing || standing->reached <= standing->runs) return true;
+    ++told;
+    EXPECT_GE(cluster.at(from.value - 1).status().flushed, standing->applied);
+    return true;
+  };
+  for (const std::size_t i : {1U, 2U}) cluster.change(i, other());
+  expect_progress(cluster);
+  EXPECT_GT(told, 0);
+}
+
 // Node 4 misses the end of a generation. In the next one node 3 misses a commit, and node 1 falls silent for
 // good. Nodes 2 and 3 start again, and have no state in common that they could offer.
 TEST_P(Healing, AMemberThatMissedAnEndVotesWithoutAState) {

@@ -16,9 +16,15 @@ class Standings {
 
   void tell(NodeId to) {
     const State& state = common_.state;
-    common_.send(
-        to, Standing{runs(), state.generation().number, common_.lineage.byzantine(), state.applied().index});
+    const bool byzantine = common_.lineage.byzantine();
+    const bool may_forget =
+        byzantine && common_.generation_is_over() && state.applied().index != durable_end_;
+    common_.send(to, Standing{runs(), may_forget ? now() : state.generation().number, byzantine,
+                              state.applied().index});
   }
+  // Others leave a generation on this node's word that it has the end. So a crash must not take that back,
+  // and the protocol's own log may not have it yet.
+  void end_is_durable(Index end) { durable_end_ = end; }
   // A node that lacks the state of its generation can take nobody along, and does not count as gone on.
   [[nodiscard]] std::uint64_t runs() const { return std::min(now(), common_.state.generation().number); }
   void tell_all() {
@@ -75,6 +81,7 @@ class Standings {
 
   Common& common_;
   std::map<NodeId, Told> told_;
+  Index durable_end_;
   std::array<Index, 2> earlier_;  // applied here at the last looks
 };
 

@@ -93,7 +93,14 @@ void Replica::look_at(NodeId from, const byzantine::Request& m) const {
 void Replica::drop_forged(std::size_t most) {
   for (; most != 0 && !unchecked_.empty(); --most) {
     const RequestId id = arrivals_.at(unchecked_.extract(unchecked_.begin()).value());
-    if (!notary().genuine(requests_.at(id).request)) forget(id);
+    if (notary().genuine(requests_.at(id).request)) continue;
+    // Only a liar sends that on its own link. One at a time, its forgeries would restart the timer for
+    // minutes.
+    std::vector<RequestId> forged{id};
+    for (const std::uint64_t arrival : unchecked_) {
+      if (arrivals_.at(arrival).client == id.client) forged.push_back(arrivals_.at(arrival));
+    }
+    for (const RequestId& each : forged) forget(each);
   }
 }
 

@@ -117,6 +117,18 @@ TEST(PbftOrdering, ABadlySignedRequestIsNeitherProposedNorHeldAgainstThePrimary)
   }
 }
 
+TEST(PbftOrdering, AHeapOfForgeriesDoesNotShieldThePrimary) {
+  TestReplica replica(n4);
+  for (std::uint64_t number = 1; number <= 2000; ++number) {
+    Request forged = byzantine::request_of(notary_of(n1), {n1, 1, number}, "");
+    forged.signature = Bytes::literal("bad");
+    replica.receive(n1, forged);
+  }
+  replica.ask(rl::Propose{1, {Bytes::literal("mine")}});
+  replica.run_for(1s);
+  EXPECT_TRUE(replica.sent<Status>().back().message.suspects);
+}
+
 TEST(PbftOrdering, OnlyItsClientIsBelievedARequestWithoutASignature) {
   Value value = *codec::decode<Value>(b);
   value.request.payload = Bytes::literal("invented");
