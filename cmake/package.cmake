@@ -38,6 +38,6 @@ set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_LIBRARY_DESCRIPTION "Static libraries, headers and CMake files to replicate a state machine in C++.")
 # find_package(quorate) looks for these.
 string(JOIN ", " CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS pkg-config libboost1.81-dev libssl-dev libfmt-dev libspdlog-dev
-       libxxhash-dev librocksdb-dev libsnappy-dev liblz4-dev libzstd-dev libbz2-dev zlib1g-dev)
+       libsodium-dev libxxhash-dev librocksdb-dev libsnappy-dev liblz4-dev libzstd-dev libbz2-dev zlib1g-dev)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SUGGESTS "libprotobuf-dev, libnghttp2-dev, libcrypt-dev")  # for quorate::client
 include(CPack)

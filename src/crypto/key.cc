@@ -27,6 +27,18 @@ bool worked(bool well) {
   return well;
 }
 
+// Some builds of libsodium check with the cofactor, and so take more than OpenSSL does. This signature of the
+// empty text shows it: its R is off by a point of order two.
+bool sodium_is_strict() {
+  const std::string key = '\x58' + std::string(31, '\x66');
+  const std::string signature = '\x95' + std::string(31, '\x99') +
+                                std::string(
+                                    "\xcb\x88\x09\x0f\xe1\x16\x30\x9d\xa7\x5e\x53\xb6\x28\xdf\xe8\xdc"
+                                    "\x7b\xa2\x93\x64\xf7\x51\x0b\x2f\xbd\x78\x88\xbc\x09\x87\xc5\x01",
+                                    Key::size);
+  return crypto_sign_ed25519_verify_detached(in(signature), in(key), 0, in(key)) != 0;
+}
+
 }  // namespace
 
 std::optional<Key> Key::adopt(evp_pkey_st* made, bool signs) {
@@ -67,7 +79,8 @@ std::string Key::sign(std::string_view text) const {
 
 bool Key::verify(std::string_view text, std::string_view signature) const {
   if (signature.size() != signature_bytes) return false;
-  if (crypto_sign_ed25519_verify_detached(in(signature), in(text), text.size(), in(public_)) == 0)
+  static const bool strict = sodium_is_strict();
+  if (strict && crypto_sign_ed25519_verify_detached(in(signature), in(text), text.size(), in(public_)) == 0)
     return true;
   // OpenSSL also takes points of small order. Members of all releases must judge a signature alike.
   const Context context(EVP_MD_CTX_new(), EVP_MD_CTX_free);
