@@ -13,6 +13,7 @@
 #include "net/join.h"
 #include "net/peers.h"
 #include "tls/testing/authority.h"
+#include "tls/testing/test_threads.h"
 
 namespace quorate::net {
 namespace {
@@ -105,6 +106,21 @@ class PeersTls : public ::testing::Test {
  private:
   std::shared_ptr<spdlog::logger> former_;
 };
+
+TEST_F(PeersTls, HandshakesAreComputedBesideTheReactor) {
+  const auto files = authority.issue("node");
+  auto both = config(1);
+  both.accept_tls = context_of(tls::Side::server, files, authority);
+  both.dial_tls = context_of(tls::Side::client, files, authority);
+  const tls::testing::HandshakeThreads accepting(*both.accept_tls);
+  const tls::testing::HandshakeThreads dialling(*both.dial_tls);
+  Node& one = *nodes.emplace_back(std::make_unique<Node>(context, both, true));
+  Node& two = node(2, files, authority);
+  one.peers.set_peers({{NodeId(2), {two.url}}});
+  two.peers.set_peers({{NodeId(1), {one.url}}});
+  ASSERT_TRUE(until([&] { return accepting.any_done() && dialling.any_done(); }));
+  EXPECT_TRUE(accepting.only_others() && dialling.only_others());
+}
 
 TEST_F(PeersTls, FramesGoBothWays) {
   Node& a = node(1, authority.issue("a"), authority);

@@ -79,4 +79,8 @@ std::expected<std::vector<Address>, SeedError> expand_seeds(std::string_view tex
   return found;
 }
 
+bool is_loopback(const std::string& host) {
+  return host == "localhost" || host == "::1" || host.starts_with("127.");
+}
+
 }  // namespace quorate::net

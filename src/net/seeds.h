@@ -23,4 +23,6 @@ struct SeedError {
 [[nodiscard]] std::expected<std::vector<Address>, SeedError> expand_seeds(std::string_view text, bool tls,
                                                                           const Dns& dns = Dns::usual());
 
+[[nodiscard]] bool is_loopback(const std::string& host);
+
 }  // namespace quorate::net

@@ -21,7 +21,8 @@ void Channel::Free::operator()(SSL* connection) const { SSL_free(connection); }
 
 Channel::Channel(Context& context, const std::string& host)
     : context_(context),
-      connection_(SSL_new(context.current().native_handle())),
+      rules_(context.hold_current()),
+      connection_(SSL_new(rules_->native_handle())),
       in_(BIO_new(BIO_s_mem())),
       out_(BIO_new(BIO_s_mem())) {
   SSL_set_bio(connection_.get(), in_, out_);
@@ -61,14 +62,21 @@ bool Channel::shake_hands() {
   return done == 1 || SSL_get_error(connection_.get(), done) == SSL_ERROR_WANT_READ;
 }
 
+void Channel::take_handshake(std::string_view cipher) {
+  ERR_clear_error();
+  BIO_write(in_, cipher.data(), static_cast<int>(cipher.size()));
+  if (!shake_hands()) refused_ = ERR_get_error();
+}
+
 // A record at a time, so that the memory between does not grow with what arrives at once.
 std::expected<void, std::string> Channel::receive(std::string_view cipher, std::string& plain) {
+  if (refused_) return std::unexpected(failure(*refused_));
   ERR_clear_error();
   do {
     const auto piece = cipher.substr(0, record);
     cipher.remove_prefix(piece.size());
     BIO_write(in_, piece.data(), static_cast<int>(piece.size()));
-    if (!ready() && !shake_hands()) return std::unexpected(failure());
+    if (!ready() && !shake_hands()) return std::unexpected(failure(ERR_get_error()));
     if (!ready()) continue;
     if (auto taken = read(plain); !taken) return taken;
   } while (!cipher.empty());
@@ -82,7 +90,7 @@ std::expected<void, std::string> Channel::read(std::string& plain) {
     if (got <= 0) {
       const int why = SSL_get_error(connection_.get(), got);
       if (why == SSL_ERROR_WANT_READ) return {};
-      return std::unexpected(why == SSL_ERROR_ZERO_RETURN ? hang_up() : failure());
+      return std::unexpected(why == SSL_ERROR_ZERO_RETURN ? hang_up() : failure(ERR_get_error()));
     }
     plain.append(piece.data(), static_cast<std::size_t>(got));
   }
@@ -117,10 +125,9 @@ void Channel::output_taken() { BIO_reset(out_); }
 
 std::string Channel::hang_up() const { return context_.explain(boost::asio::error::eof, connection_.get()); }
 
-std::string Channel::failure() const {
-  const boost::system::error_code error(static_cast<int>(ERR_get_error()),
-                                        boost::asio::error::get_ssl_category());
-  return context_.explain(error, connection_.get());
+std::string Channel::failure(unsigned long error) const {
+  const boost::system::error_code code(static_cast<int>(error), boost::asio::error::get_ssl_category());
+  return context_.explain(code, connection_.get());
 }
 
 }  // namespace quorate::tls

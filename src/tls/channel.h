@@ -4,6 +4,7 @@
 
 #include <expected>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -23,6 +24,9 @@ class Channel {
   // Takes what came from the other side, and appends what it means to `plain`. The error says what went
   // wrong, and what to do about it; what is to be sent is to be sent nevertheless (an alert).
   [[nodiscard]] std::expected<void, std::string> receive(std::string_view cipher, std::string& plain);
+  // The costly part of receive() before the handshake is over, for any thread (aside.h). It does not use the
+  // Context.
+  void take_handshake(std::string_view cipher);
   // What is said before the handshake is over waits for it.
   void send(std::string_view plain);
   // What is to be sent to the other side now; valid until the next call of anything else.
@@ -44,13 +48,15 @@ class Channel {
   bool shake_hands();
   void send_now(std::string_view plain);
   [[nodiscard]] std::expected<void, std::string> read(std::string& plain);
-  [[nodiscard]] std::string failure() const;
+  [[nodiscard]] std::string failure(unsigned long error) const;
 
   Context& context_;
+  std::shared_ptr<boost::asio::ssl::context> rules_;  // as they were at its start
   std::unique_ptr<SSL, Free> connection_;
   BIO* in_;   // the connection's
   BIO* out_;  // likewise
   std::string waiting_;
+  std::optional<unsigned long> refused_;  // how take_handshake() failed: OpenSSL keeps that for each thread
 };
 
 }  // namespace quorate::tls

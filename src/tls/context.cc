@@ -272,11 +272,12 @@ bool known_cipher(const std::string& name) { return cipher_name(name) != "(NONE)
 Context::Context(Side side, Settings settings, ssl::context context, std::string stamp)
     : side_(side),
       settings_(std::move(settings)),
-      context_(std::move(context)),
+      context_(std::make_shared<ssl::context>(std::move(context))),
       stamp_(std::move(stamp)),
       follows_files_(true) {}
 
-Context::Context(Side side, ssl::context fixed) : side_(side), context_(std::move(fixed)) {}
+Context::Context(Side side, ssl::context fixed)
+    : side_(side), context_(std::make_shared<ssl::context>(std::move(fixed))) {}
 
 std::expected<std::shared_ptr<Context>, std::string> Context::open(Side side, Settings settings) {
   std::string stamp = stamp_of(settings);
@@ -286,13 +287,13 @@ std::expected<std::shared_ptr<Context>, std::string> Context::open(Side side, Se
       new Context(side, std::move(settings), std::move(*built), std::move(stamp)));
 }
 
-ssl::context& Context::current() {
+std::shared_ptr<ssl::context> Context::hold_current() {
   if (!follows_files_) return context_;
   std::string stamp = stamp_of(settings_);
   if (stamp == stamp_) return context_;
   stamp_ = std::move(stamp);
   if (auto built = try_build(side_, settings_)) {
-    context_ = std::move(*built);
+    context_ = std::make_shared<ssl::context>(std::move(*built));
     spdlog::info("TLS: read again: {}", settings_.certificate.empty() ? settings_.ca : settings_.certificate);
   } else {
     spdlog::warn("TLS: the changed files are invalid, so the former ones stay in use: {}", built.error());

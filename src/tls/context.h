@@ -78,7 +78,8 @@ class Context {
 
   // For the next handshake, as the files are now; valid until the next call. Files that changed and make no
   // sense (a certificate renewed before its key) are logged, once, and the last good ones used.
-  [[nodiscard]] boost::asio::ssl::context& current();
+  [[nodiscard]] boost::asio::ssl::context& current() { return *hold_current(); }
+  [[nodiscard]] std::shared_ptr<boost::asio::ssl::context> hold_current();  // for as long as the caller likes
   [[nodiscard]] Side side() const { return side_; }
   [[nodiscard]] const Settings& settings() const { return settings_; }
 
@@ -103,7 +104,7 @@ class Context {
 
   Side side_;
   Settings settings_;
-  boost::asio::ssl::context context_;
+  std::shared_ptr<boost::asio::ssl::context> context_;
   std::string stamp_;  // of the files, when they were last looked at
   bool follows_files_ = false;
   Complaints complaints_;

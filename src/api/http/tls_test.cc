@@ -5,6 +5,7 @@
 
 #include "api/http/testing/echo.h"
 #include "tls/testing/authority.h"
+#include "tls/testing/test_threads.h"
 
 namespace quorate::http {
 namespace {
@@ -83,6 +84,13 @@ TEST_F(Tls, Http1) {
                "/tls||" + large);
   EXPECT_EQ(alpn, "http/1.1");
   EXPECT_THAT(text, ::testing::HasSubstr("/tls||" + large));
+}
+
+TEST_F(Tls, TheHandshakeIsComputedBesideTheReactor) {
+  const tls::testing::HandshakeThreads threads(*server_context);
+  EXPECT_THAT(exchange("\x08http/1.1", "GET /a HTTP/1.1\r\nhost: t\r\n\r\n", "/a||"),
+              ::testing::HasSubstr("/a||"));
+  EXPECT_TRUE(threads.only_others());
 }
 
 TEST_F(Tls, Http2IsPreferred) {

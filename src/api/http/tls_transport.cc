@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "api/http/transport.h"
-#include "tls/channel.h"
+#include "tls/aside.h"
 
 namespace quorate::http {
 namespace {
@@ -17,11 +17,12 @@ constexpr char handshake_record = 0x16;
 // Asynchronous operations keep it alive, and with it the transport below.
 class Layer final : public Transport::Observer {
  public:
-  Layer(Tcp::socket socket, Observer& above, tls::Context& context, ReadBuffer& buffer, bool or_plain)
-      : context_(context),
+  Layer(Tcp::socket socket, Observer& above, tls::Context& context, bool or_plain, Share* share)
+      : io_(tls::context_of(socket)),
+        context_(context),
         or_plain_(or_plain),
         above_(&above),
-        below_(make_plain_transport(std::move(socket), *this, buffer)) {}
+        below_(make_plain_transport(std::move(socket), *this, share)) {}
 
   void received(std::string_view cipher) override {
     if (above_ == nullptr) return;
@@ -30,14 +31,13 @@ class Layer final : public Transport::Observer {
       begin_handshake();
     if (!channel_) return above_->received(cipher);
     if (shaking_ && speaks_http(cipher)) return advise();
-    std::string plain;
-    const auto taken = channel_->receive(cipher, plain);
-    flush(*channel_);
-    if (channel_->ready()) end_handshake(true);
-    if (!plain.empty()) above_->received(plain);
-    if (taken || above_ == nullptr) return;
-    if (shaking_) context_.report(below_->remote(), taken.error());
-    above_->lost();
+    if (!shaking_) return decrypt(cipher);
+    below_->pause_reading();
+    tls::shake_hands_aside(io_, tls::Whose::clients, channel_, cipher, [this, alive = shared_from_this()] {
+      if (above_ == nullptr) return;
+      below_->resume_reading();
+      decrypt({});
+    });
   }
   void drained() override {
     if (above_ != nullptr) above_->drained();
@@ -48,6 +48,7 @@ class Layer final : public Transport::Observer {
 
   bool write(std::string_view plain) {
     if (!channel_) return below_->write(plain);  // nothing is written before the client has spoken
+    if (!shaken_) return true;                   // nor before its handshake is over
     for (; !plain.empty(); plain.remove_prefix(std::min(plain.size(), record))) {
       channel_->send(plain.substr(0, record));
       flush(*channel_);
@@ -60,22 +61,35 @@ class Layer final : public Transport::Observer {
     below_->close();
   }
   [[nodiscard]] Transport& below() const { return *below_; }
-  [[nodiscard]] bool secure() const { return channel_.has_value(); }
-  [[nodiscard]] std::string subject() const { return channel_ ? channel_->peer_subject() : std::string(); }
+  [[nodiscard]] bool secure() const { return channel_ != nullptr; }
+  [[nodiscard]] std::string subject() const { return shaken_ ? channel_->peer_subject() : std::string(); }
   [[nodiscard]] std::string_view certificate_name() {
-    if (!certificate_name_) certificate_name_ = channel_ ? channel_->certificate_name() : std::string();
+    if (!shaken_) return {};
+    if (!certificate_name_) certificate_name_ = channel_->certificate_name();
     return *certificate_name_;
   }
 
  private:
+  void decrypt(std::string_view cipher) {
+    const auto keep = above_->shared_from_this();
+    std::string plain;
+    const auto taken = channel_->receive(cipher, plain);
+    flush(*channel_);
+    if (channel_->ready()) end_handshake(true);
+    if (!plain.empty()) above_->received(plain);
+    if (taken || above_ == nullptr) return;
+    if (shaking_) context_.report(below_->remote(), taken.error());
+    above_->lost();
+  }
   void begin_handshake() {
-    channel_.emplace(context_);
+    channel_ = std::make_shared<tls::Channel>(context_);
     shaking_ = true;
     ++context_.handshakes.under_way;
   }
   void end_handshake(bool well) {
     if (!std::exchange(shaking_, false)) return;
     --context_.handshakes.under_way;
+    shaken_ = well;
     if (!well) ++context_.handshakes.failed;
   }
   void flush(tls::Channel& channel) {
@@ -96,11 +110,13 @@ class Layer final : public Transport::Observer {
     above_->lost();
   }
 
+  boost::asio::io_context& io_;
   tls::Context& context_;
   const bool or_plain_;
   bool heard_ = false;
   bool shaking_ = false;
-  std::optional<tls::Channel> channel_;  // none: plain text, or nothing was heard yet
+  bool shaken_ = false;                    // until then another thread may have the channel
+  std::shared_ptr<tls::Channel> channel_;  // null: plain text, or nothing was heard yet
   Observer* above_;
   std::unique_ptr<Transport> below_;
   std::optional<std::string> certificate_name_;  // once it was asked for, which requests do
@@ -132,9 +148,9 @@ class TlsTransport final : public Transport {
 }  // namespace
 
 std::unique_ptr<Transport> make_tls_transport(Tcp::socket socket, Transport::Observer& observer,
-                                              tls::Context& context, ReadBuffer& buffer, bool or_plain) {
+                                              tls::Context& context, bool or_plain, Share* share) {
   return std::make_unique<TlsTransport>(
-      std::make_shared<Layer>(std::move(socket), observer, context, buffer, or_plain));
+      std::make_shared<Layer>(std::move(socket), observer, context, or_plain, share));
 }
 
 }  // namespace quorate::http

@@ -1,10 +1,9 @@
 #include "api/consul/checks/visit.h"
 
 #include <array>
-#include <optional>
 #include <utility>
 
-#include "tls/channel.h"
+#include "tls/aside.h"
 
 namespace quorate::api::checks {
 namespace {
@@ -50,7 +49,9 @@ class Visit : public std::enable_shared_from_this<Visit> {
     socket_.set_option(tcp::no_delay(true), error);
     socket_.non_blocking(true, error);
     if (error) return fail(error.message());
-    if (route_.tls) tls_.emplace(*route_.tls, route_.server_name.empty() ? place_.host : route_.server_name);
+    if (route_.tls)
+      tls_ = std::make_shared<tls::Channel>(*route_.tls,
+                                            route_.server_name.empty() ? place_.host : route_.server_name);
     received({});
   }
 
@@ -67,6 +68,12 @@ class Visit : public std::enable_shared_from_this<Visit> {
   }
 
   void received(std::string_view bytes) {
+    if (!tls_ || tls_->ready()) return take(bytes);
+    tls::shake_hands_aside(route_.network.io(), tls::Whose::clients, tls_, bytes,
+                           [go_on = then(&Visit::take)] { go_on({}); });
+  }
+
+  void take(std::string_view bytes) {
     std::string plain;
     std::expected<void, std::string> decrypted;
     if (tls_) {
@@ -113,7 +120,7 @@ class Visit : public std::enable_shared_from_this<Visit> {
   std::shared_ptr<Dialogue> dialogue_;
   Visited done_;
   tcp::socket socket_;
-  std::optional<tls::Channel> tls_;
+  std::shared_ptr<tls::Channel> tls_;
   Pending pending_;
   std::string out_;
   bool writing_ = false;
