@@ -41,6 +41,8 @@ struct KeyspaceConfig {
   NodeId seat = {};         // that a pool gave it (seating.h); then settings.initial is the pool's to fill in
   bool sleeps = false;      // while nothing happens; only a seat does
   bool expendable = false;  // a seat whose keyspace can do without it
+  bool stays_home = false;  // on the lane of the links and the pool (lane.h)
+  bool counts = true;       // when keyspaces are spread over lanes
 
   [[nodiscard]] KeyspaceId group() const;       // that id, or the seat's
   [[nodiscard]] std::string state() const;      // the name of its state in the Store

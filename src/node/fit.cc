@@ -117,6 +117,7 @@ std::optional<std::string> Fit::misfit(NodeId peer, const net::Hosted& theirs) c
 
 // A keyspace that is being added, or dropped, member by member, is told once for each.
 void Fit::met(NodeId peer, const net::Hosted& theirs) {
+  lanes_->gather();
   auto& known = hosted_by_[peer];
   const bool first = known.keyspaces != theirs.keyspaces;
   known = theirs;

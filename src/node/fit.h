@@ -18,7 +18,8 @@ namespace quorate::node {
 
 class Fit {
  public:
-  Fit(NodeId self, const Keyspaces& keyspaces, Tap& tap) : self_(self), keyspaces_(&keyspaces), tap_(&tap) {}
+  Fit(NodeId self, const Keyspaces& keyspaces, const Lanes& lanes, Tap& tap)
+      : self_(self), keyspaces_(&keyspaces), lanes_(&lanes), tap_(&tap) {}
 
   void seat_by(const Seating* seating) { seating_ = seating; }
   void has_protocols_of(const KeyspaceConfig& keyspace);
@@ -39,6 +40,7 @@ class Fit {
  private:
   NodeId self_;
   const Keyspaces* keyspaces_;
+  const Lanes* lanes_;
   Tap* tap_;
   const Seating* seating_ = nullptr;
   std::vector<std::string> protocols_;       // that this program has

@@ -38,7 +38,8 @@ class Io {
 
   // The log. Answered by Node::persisted, in order.
   virtual void append(KeyspaceId group, Ticket ticket, std::vector<Write> writes) = 0;
-  virtual void write_log() = 0;  // something long follows: what was appended should not wait for it
+  virtual void write_log() = 0;    // something long follows: what was appended should not wait for it
+  virtual void hand_over_log() {}  // what another lane appends from now on comes behind what this one has
   [[nodiscard]] virtual storage::Wal::Stats log_stats() const = 0;
   [[nodiscard]] virtual std::optional<storage::Disk::Space> space() = 0;  // of the log's disk
 
@@ -51,6 +52,10 @@ class Io {
   virtual void flush(KeyspaceId group, Index upto, storage::Engine& state, Flushed done) = 0;
   // Returns when no flush uses the group's state any more. One that had not begun may be dropped.
   virtual void end_flush(KeyspaceId group) = 0;
+
+  // Runs `job` on another thread, and then `done` on the group's own. Jobs may end in any order.
+  using Work = std::move_only_function<void()>;
+  virtual void work(KeyspaceId group, Work job, Work done) = 0;
 };
 
 [[nodiscard]] inline std::size_t entry_bytes(const std::vector<Write>& writes) {

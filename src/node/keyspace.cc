@@ -20,12 +20,17 @@ bool repeats_configuration(const PutRecord& record, const KeyspaceConfig& config
 
 Keyspace::Keyspace(Node& node, KeyspaceConfig config, std::unique_ptr<storage::EngineHome> home,
                    std::unique_ptr<storage::Engine> live, Recovered recovered, std::uint64_t /*seed*/)
-    : node_(node), config_(std::move(config)), id_(config_.group()), home_(std::move(home)) {
+    : node_(node),
+      lane_(node.lanes().here()),
+      config_(std::move(config)),
+      id_(config_.group()),
+      home_(std::move(home)) {
+  if (config_.counts) Lanes::count(lane_, 1);
   untouched_ = recovered.log.empty() && !recovered.snapshot &&
                std::ranges::all_of(recovered.records, [this](const auto& record) {
                  return repeats_configuration({record.first, record.second}, config_);
                });
-  if (seated() && config_.sleeps) nap_.emplace(node.io(), id_);
+  if (seated() && config_.sleeps) nap_.emplace(lane_.io(), id_);
   auto of_replica = config_.replica;
   of_replica.protocols = config_.protocols();
   of_replica.protocol = of_replica.protocols.front().name;
@@ -36,16 +41,23 @@ Keyspace::Keyspace(Node& node, KeyspaceConfig config, std::unique_ptr<storage::E
                                                 std::move(live), config_.model());
 }
 
+Keyspace::~Keyspace() {
+  if (config_.counts) Lanes::count(lane_, -1);
+}
+
+bool Keyspace::apart() const { return seated() || &lane_ != &node_.lanes().home(); }
+
 template <class F>
 void Keyspace::enter(F&& call) {
+  const Lane::Visit visit(lane_);
   dirty_ = true;
-  if (seated() && !std::exchange(stirred_, true)) node_.stir(id_);
+  if (apart() && !std::exchange(stirred_, true)) lane_.stir(id_);
   if (inside_) {
     deferred_.emplace_back(std::forward<F>(call));
     return;
   }
   inside_ = true;
-  Env env = node_.io().env();
+  Env env = lane_.io().env();
   call(env);
   inside_ = false;
 }
@@ -56,21 +68,24 @@ bool Keyspace::may_lie_under(const std::string& protocol) const {
   });
 }
 
-void Keyspace::asked() {
+void Keyspace::asked(std::size_t bytes) {
+  lane_.claim();
+  if (bytes != 0) lane_.weigh(bytes);
   ++requests_;
   active();
 }
 
 void Keyspace::active() {
   if (!nap_) return;
-  active_at_ = node_.io().env().now;
+  active_at_ = lane_.io().env().now;
   wake();
 }
 
 // The replica's tick runs while anything waits for an outcome. Where a log is made of single agreements,
 // members watch each other and not a leader, so one that wakes would not wake the rest.
 bool Keyspace::drowsy(Duration quiet_for) const {
-  if (!nap_ || node_.io().env().now - active_at_ < quiet_for || nap_->is_set(replica::Common::tick_timer))
+  if (!claimed().nap_ || lane_.io().env().now - active_at_ < quiet_for ||
+      nap_->is_set(replica::Common::tick_timer))
     return false;
   const auto all = config_.protocols();
   const auto runs = std::ranges::find(all, protocol_name(), &Descriptor::name);
@@ -78,14 +93,24 @@ bool Keyspace::drowsy(Duration quiet_for) const {
          replica_->applied() == replica_->committed() && !replica_->rejoining() && !flush_due_;
 }
 
+void Keyspace::sleep() {
+  unflushed_asleep_ = engine().bytes_unflushed();
+  nap_->sleep();
+}
+
+std::uint64_t Keyspace::bytes_unflushed() {
+  return asleep() ? unflushed_asleep_ : engine().bytes_unflushed();
+}
+
 void Keyspace::wake(Duration most) {
   if (!asleep() || closed_) return;
   nap_->wake(most);
-  active_at_ = node_.io().env().now;
+  active_at_ = lane_.io().env().now;
   node_.seating()->woke(*this);
 }
 
 void Keyspace::start() {
+  lane_.claim();
   active();
   enter([this](Env& env) { replica_->start(env); });
 }
@@ -93,6 +118,12 @@ void Keyspace::start() {
 // A leader may ignore a call for votes, but the caller needs its heartbeats. Frames that come right after it
 // fell asleep answer its last ones.
 void Keyspace::receive(NodeId from, const Bytes& frame) {
+  if (lane_.foreign()) {
+    return lane_.run([&node = node_, id = id_, from, frame] {
+      node.weigh(frame.size());
+      if (Keyspace* still = node.find(id)) still->receive(from, frame);
+    });
+  }
   if (asleep() && leader() == self() && nap_->slept() > settings().election_timeout / 3) wake();
   enter([this, from, frame](Env& env) { replica_->receive(env, from, frame); });
 }
@@ -100,7 +131,9 @@ void Keyspace::receive(NodeId from, const Bytes& frame) {
 void Keyspace::timer(TimerId id) {
   if (nap_) nap_->fired(id);
   enter([this, id](Env& env) {
-    if (node_.excused(node_.node_of(leader_), env.now)) replica_->timer(env, Excuse::timer);
+    // After a short sleep a timer is not late enough to show the protocol that it stood still.
+    const bool napped = nap_ && nap_->slept() < 2 * (settings().election_timeout + settings().heartbeat);
+    if (napped || lane_.excused(node_.node_of(leader_), env.now)) replica_->timer(env, Excuse::timer);
     replica_->timer(env, id);
   });
 }
@@ -115,9 +148,8 @@ void Keyspace::checkpoint() {
 }
 
 void Keyspace::propose(Bytes command, replica::Done done, std::uint64_t stream) {
-  node_.weigh(command.size());
-  asked();
-  enter([this, command = std::move(command), done = std::move(done), stream](Env& env) mutable {
+  asked(command.size());
+  enter([this, command = std::move(command), done = lane_.back(std::move(done)), stream](Env& env) mutable {
     replica_->propose(env, std::move(command), std::move(done), stream);
   });
 }
@@ -125,9 +157,9 @@ void Keyspace::propose(Bytes command, replica::Done done, std::uint64_t stream) 
 // All reads that waited for one barrier are answered at a stretch, and each may be large.
 void Keyspace::read(replicated_log::ReadMode mode, replica::ReadDone done) {
   asked();
-  auto answer = [this, done = std::move(done)](replica::Outcome<Index> outcome) mutable {
+  auto answer = [this, done = lane_.back(std::move(done))](replica::Outcome<Index> outcome) mutable {
     done(std::move(outcome));
-    node_.tell_if_busy();
+    lane_.tell_if_busy();
   };
   enter([this, mode, answer = std::move(answer)](Env& env) mutable {
     replica_->read(env, mode, std::move(answer));
@@ -136,26 +168,28 @@ void Keyspace::read(replicated_log::ReadMode mode, replica::ReadDone done) {
 
 void Keyspace::read_from(Index index, replica::ReadDone done) {
   asked();
-  enter([this, index, done = std::move(done)](Env& env) mutable {
+  enter([this, index, done = lane_.back(std::move(done))](Env& env) mutable {
     replica_->read_from(env, index, std::move(done));
   });
 }
 
 void Keyspace::reconfigure(std::vector<Member> base, std::vector<Member> members, replica::Done done) {
-  enter(
-      [this, base = std::move(base), members = std::move(members), done = std::move(done)](Env& env) mutable {
-        replica_->reconfigure(env, std::move(members), std::move(done), std::move(base));
-      });
+  enter([this, base = std::move(base), members = std::move(members),
+         done = lane_.back(std::move(done))](Env& env) mutable {
+    replica_->reconfigure(env, std::move(members), std::move(done), std::move(base));
+  });
 }
 
 void Keyspace::transfer(NodeId to, replica::Done done) {
-  enter(
-      [this, to, done = std::move(done)](Env& env) mutable { replica_->transfer(env, to, std::move(done)); });
+  enter([this, to, done = lane_.back(std::move(done))](Env& env) mutable {
+    replica_->transfer(env, to, std::move(done));
+  });
 }
 
 // It is told as done once this node has gone over, too: whoever asked looks at the keyspace next.
 void Keyspace::change_protocol(std::string protocol, replica::GenerationDone done) {
-  auto gone_over = [this, done = std::move(done)](replica::Outcome<replica::Generation> now) mutable {
+  auto gone_over = [this,
+                    done = lane_.back(std::move(done))](replica::Outcome<replica::Generation> now) mutable {
     if (!now) return done(std::move(now));
     enter([done = std::move(done), now = std::move(now)](Env&) mutable { done(std::move(now)); });
   };
@@ -166,13 +200,14 @@ void Keyspace::change_protocol(std::string protocol, replica::GenerationDone don
 
 void Keyspace::certify(replica::CertifyDone done) {
   asked();
-  enter([this, done = std::move(done)](Env& env) mutable { replica_->certify(env, std::move(done)); });
+  enter([this, done = lane_.back(std::move(done))](Env& env) mutable {
+    replica_->certify(env, std::move(done));
+  });
 }
 
 void Keyspace::prove(Bytes command, replica::ProveDone done) {
-  node_.weigh(command.size());
-  asked();
-  enter([this, command = std::move(command), done = std::move(done)](Env& env) mutable {
+  asked(command.size());
+  enter([this, command = std::move(command), done = lane_.back(std::move(done))](Env& env) mutable {
     replica_->prove(env, std::move(command), std::move(done));
   });
 }
@@ -195,6 +230,7 @@ bool Keyspace::turn() {
 }
 
 void Keyspace::close() {
+  const Lane::Visit visit(lane_);
   if (inside_) return;
   closed_ = true;
   inside_ = true;  // completions that ask for more are answered below
@@ -213,7 +249,7 @@ void Keyspace::send(NodeId to, Bytes frame) {
   Seating* seating = node_.seating();
   if (seating != nullptr && (seated() || seating->is_seat(to)))
     return seating->carry(*this, to, std::move(frame));
-  node_.send(to, id_, std::move(frame));
+  lane_.send(to, id_, std::move(frame));
 }
 void Keyspace::persist(Ticket ticket, std::vector<Write> writes) {
   active();
@@ -225,22 +261,22 @@ void Keyspace::persist(Ticket ticket, std::vector<Write> writes) {
     const auto* append = std::get_if<AppendEntries>(&write);
     if (append != nullptr && log_watcher_ != nullptr) log_watcher_->writing(ticket, *append);
   }
-  node_.persist(id_, ticket, std::move(writes));
+  lane_.persist(id_, ticket, std::move(writes));
 }
 void Keyspace::applying() {
   active();
-  node_.write_log();
+  lane_.io().write_log();
 }
 void Keyspace::handling(std::size_t bytes) {
-  node_.weigh(bytes);
-  node_.tell_if_busy();
+  lane_.weigh(bytes);
+  lane_.tell_if_busy();
 }
 void Keyspace::set_timer(TimerId id, Instant at) {
-  if (!nap_) return node_.io().set_timer(id_, id, at);
+  if (!nap_) return lane_.io().set_timer(id_, id, at);
   if (id == replica::Common::tick_timer) wake();
   nap_->set(id, at);
 }
-void Keyspace::cancel_timer(TimerId id) { nap_ ? nap_->cancel(id) : node_.io().cancel_timer(id_, id); }
+void Keyspace::cancel_timer(TimerId id) { nap_ ? nap_->cancel(id) : lane_.io().cancel_timer(id_, id); }
 
 // A full disk is waited for: until the state is flushed the log is not cut, and that is all that is lost.
 void Keyspace::flush_state(Index upto) {
@@ -252,9 +288,18 @@ void Keyspace::flush_state(Index upto) {
     if (!flushed)
       return node_.fail(*this, "the state of keyspace '" + config_.name +
                                    "' could not be written: " + flushed.error().what);
+    unflushed_asleep_ = replica_->engine().bytes_unflushed();
     enter([this, upto](Env& env) { replica_->flushed(env, upto); });
   };
-  node_.io().flush(id_, upto, replica_->engine(), std::move(ended));
+  lane_.io().flush(id_, upto, replica_->engine(), std::move(ended));
+}
+
+bool Keyspace::work(std::move_only_function<void()> job, std::move_only_function<void(Env&)> done) {
+  lane_.io().work(id_, std::move(job),
+                  [this, alive = std::weak_ptr(alive_), done = std::move(done)]() mutable {
+                    if (!alive.expired()) enter(std::move(done));
+                  });
+  return true;
 }
 
 void Keyspace::flush_later(Index upto) {
@@ -266,8 +311,10 @@ void Keyspace::flush_later(Index upto) {
 void Keyspace::tend() {
   constexpr std::size_t large_request = 4U << 20U;
   constexpr std::size_t until_next_time = 16U << 20U;  // lasts longer than from one call to the next
-  if (closed_ || (asleep() && !flush_due_)) return;
-  if (largest_request_ > large_request) node_.weigh(until_next_time + largest_request_);
+  if (claimed().closed_ || (asleep() && !flush_due_)) return;
+  const Lane::Visit visit(lane_);
+  if (tender_) tender_();
+  if (largest_request_ > large_request) lane_.weigh(until_next_time + largest_request_);
   if (const auto broken = replica_->check_invariants()) return halt("an invariant is broken: " + *broken);
   if (flush_due_ && !replica_->settled()) return;
   if (const auto upto = flush_due_) return flush_state(*upto);
@@ -276,7 +323,7 @@ void Keyspace::tend() {
 
 void Keyspace::await_flush() {
   flush_due_.reset();
-  node_.io().end_flush(id_);
+  lane_.io().end_flush(id_);
 }
 
 void Keyspace::halt(const std::string& reason) {

@@ -1,7 +1,10 @@
 // One keyspace of a running node: a replica as a group.
 //
-// All calls are made on the node's thread, and so are all completions. A call made from within a
+// Calls are made on the thread of its lane (lane.h), and so are their completions. A call made from within a
 // completion is carried out after it, since a replica is never entered twice.
+//
+// The home lane may make any call too, and other lanes those that only look. That stops all lanes for a
+// moment. The completion of a request runs on the lane that made it.
 #pragma once
 
 #include <deque>
@@ -16,6 +19,7 @@
 #include "core/replicated_log.h"
 #include "node/config.h"
 #include "node/group.h"
+#include "node/lane.h"
 #include "node/nap.h"
 #include "node/tap.h"
 #include "replica/replica.h"
@@ -27,9 +31,10 @@ class Node;
 
 class Keyspace final : public Group, private replica::Host {
  public:
-  // Chance comes from the node's Io, so the seed is not used.
+  // It belongs to the lane that makes it. Chance comes from the node's Io, so the seed is not used.
   Keyspace(Node& node, KeyspaceConfig config, std::unique_ptr<storage::EngineHome> home,
            std::unique_ptr<storage::Engine> live, Recovered recovered, std::uint64_t seed = 0);
+  ~Keyspace() override;
 
   // `stream`: see replica::Replica.
   void propose(Bytes command, replica::Done done, std::uint64_t stream = 0);
@@ -43,39 +48,43 @@ class Keyspace final : public Group, private replica::Host {
 
   [[nodiscard]] const std::string& name() const { return config_.name; }
   [[nodiscard]] const std::string& model_name() const { return config_.model_name; }
-  [[nodiscard]] const std::string& protocol_name() const { return replica_->generation().protocol; }
-  [[nodiscard]] const replica::Generation& generation() const { return replica_->generation(); }
+  [[nodiscard]] const std::string& protocol_name() const { return claimed().replica_->generation().protocol; }
+  [[nodiscard]] const replica::Generation& generation() const { return claimed().replica_->generation(); }
   [[nodiscard]] KeyspaceId id() const { return id_; }
   [[nodiscard]] NodeId self() const { return config_.settings.self; }  // as a member: the node, or a seat
   [[nodiscard]] bool seated() const { return !config_.seat.none(); }
   [[nodiscard]] const replicated_log::Settings& settings() const { return config_.settings; }
-  [[nodiscard]] std::uint64_t requests() const {
-    return requests_;
-  }  // commands and reads, since it was opened
-  [[nodiscard]] replica::Replica::Status status() const { return replica_->status(); }
-  [[nodiscard]] models::Model& model() { return replica_->model(); }
-  [[nodiscard]] storage::Engine& engine() { return replica_->engine(); }
+  [[nodiscard]] Lane& lane() const { return lane_; }
+  // Commands and reads, since it was opened.
+  [[nodiscard]] std::uint64_t requests() const { return claimed().requests_; }
+  [[nodiscard]] replica::Replica::Status status() const { return claimed().replica_->status(); }
+  [[nodiscard]] models::Model& model() { return claimed().replica_->model(); }
+  [[nodiscard]] storage::Engine& engine() { return claimed().replica_->engine(); }
   // False while a command is half done: see replica::Replica.
-  [[nodiscard]] bool settled() const { return replica_->settled(); }
-  void when_settled(std::move_only_function<void()> call) { replica_->when_settled(std::move(call)); }
+  [[nodiscard]] bool settled() const { return claimed().replica_->settled(); }
+  void when_settled(std::move_only_function<void()> call) {
+    claimed().replica_->when_settled(std::move(call));
+  }
   // As last told by the protocol; cheaper than status().
-  [[nodiscard]] NodeId leader() const { return leader_; }
-  [[nodiscard]] Epoch epoch() const { return epoch_; }
-  [[nodiscard]] bool byzantine() const { return replica_->byzantine(); }  // see replica::Replica
-  [[nodiscard]] bool may_lie_under(const std::string& protocol) const;    // its members
-  [[nodiscard]] std::vector<NodeId> counting() const { return replica_->counting(); }
-  [[nodiscard]] bool learner() const { return learner_; }
-  [[nodiscard]] bool untouched() const { return untouched_; }  // it has no entry, and never gave a vote
-  [[nodiscard]] bool removed(NodeId node) const { return replica_->removed(node); }
-  [[nodiscard]] bool once_removed(NodeId node) const { return replica_->once_removed(node); }
+  [[nodiscard]] NodeId leader() const { return claimed().leader_; }
+  [[nodiscard]] Epoch epoch() const { return claimed().epoch_; }
+  [[nodiscard]] bool byzantine() const { return claimed().replica_->byzantine(); }  // see replica::Replica
+  [[nodiscard]] bool may_lie_under(const std::string& protocol) const;              // its members
+  [[nodiscard]] std::vector<NodeId> counting() const { return claimed().replica_->counting(); }
+  [[nodiscard]] bool learner() const { return claimed().learner_; }
+  [[nodiscard]] bool untouched() const { return claimed().untouched_; }  // no entry, and never a vote
+  [[nodiscard]] bool removed(NodeId node) const { return claimed().replica_->removed(node); }
+  [[nodiscard]] bool once_removed(NodeId node) const { return claimed().replica_->once_removed(node); }
   // A command of that node was executed, ever.
-  [[nodiscard]] bool has_session(NodeId node) const { return replica_->has_session(node); }
+  [[nodiscard]] bool has_session(NodeId node) const { return claimed().replica_->has_session(node); }
   // Its state has all that its log held at the start. After a crash, only a leader can tell what of that
   // counts.
-  [[nodiscard]] bool replayed() const { return replica_->applied() >= recovered_end_; }
+  [[nodiscard]] bool replayed() const { return claimed().replica_->applied() >= recovered_end_; }
 
   // Called on each change of leader, from within the replica: it must not wait for anything.
-  void on_leader_changed(std::function<void()> call) { leader_observer_ = std::move(call); }
+  void on_leader_changed(std::function<void()> call) { claimed().leader_observer_ = std::move(call); }
+  // Called about twice a second, unless the keyspace sleeps.
+  void on_tend(std::function<void()> call) { claimed().tender_ = std::move(call); }
 
   // Hears of entries on their way to the disk. It must not ask anything of the keyspace.
   struct LogWatcher {
@@ -83,37 +92,41 @@ class Keyspace final : public Group, private replica::Host {
     virtual void writing(Ticket ticket, const AppendEntries& append) = 0;
     virtual void durable(Ticket upto) = 0;
   };
-  void watch_log(LogWatcher* watcher) { log_watcher_ = watcher; }  // null: nobody
+  void watch_log(LogWatcher* watcher) { claimed().log_watcher_ = watcher; }  // null: nobody
 
   // The limit of a request, and so of a row. Nobody knows before a read whether it meets a large row: where
   // there may be any, this node always says that it is busy (busy.h).
-  void allow_requests_of(std::size_t bytes) { largest_request_ = bytes; }
+  void allow_requests_of(std::size_t bytes) { claimed().largest_request_ = bytes; }
 
   // Sleep (nap.h). The pool has the members fall asleep together. One wakes when it is asked for anything,
   // and when it has anything to send, write or apply.
-  [[nodiscard]] bool asleep() const { return nap_ && nap_->asleep(); }
+  [[nodiscard]] bool asleep() const { return claimed().nap_ && nap_->asleep(); }
   [[nodiscard]] bool drowsy(Duration quiet_for) const;  // it may sleep, and so long nothing has happened
-  void sleep() { nap_->sleep(); }
+  void sleep();
   void wake(Duration most = Duration::max());  // no timer runs for longer than that
 
   // To look at. Whatever is asked of it must go through the calls above.
-  [[nodiscard]] replica::Replica& replica() { return *replica_; }
+  [[nodiscard]] replica::Replica& replica() { return *claimed().replica_; }
 
   // For the node.
+  [[nodiscard]] bool apart() const;  // it tells its lane when it wants a turn
   void start() override;
   void receive(NodeId from, const Bytes& frame) override;
   void timer(TimerId id) override;
   void persisted(Ticket upto) override;
+  [[nodiscard]] std::uint64_t bytes_unflushed();
   void tend();           // now and then
   void checkpoint();     // what this keyspace holds of the log is to be cut
   bool turn() override;  // proposes what came in; true if there is more to do at once
   void close() override;
 
  private:
+  [[nodiscard]] const Keyspace& claimed() const { return lane_.claim(), *this; }
+  [[nodiscard]] Keyspace& claimed() { return lane_.claim(), *this; }
   template <class F>
   void enter(F&& call);  // with the Env of the moment, or later if within the replica
 
-  void asked();
+  void asked(std::size_t bytes = 0);
   void active();
 
   void send(NodeId to, Bytes frame) override;
@@ -135,8 +148,10 @@ class Keyspace final : public Group, private replica::Host {
   void handling(std::size_t bytes) override;
   [[nodiscard]] std::expected<void, std::string> all_able(const std::string& ability) const override;
   void inform(const std::string& what) override { say(Tap::Level::info, what); }
+  bool work(std::move_only_function<void()> job, std::move_only_function<void(Env&)> done) override;
 
   Node& node_;
+  Lane& lane_;
   KeyspaceConfig config_;
   KeyspaceId id_;
   std::unique_ptr<storage::EngineHome> home_;
@@ -146,6 +161,7 @@ class Keyspace final : public Group, private replica::Host {
   bool dirty_ = false;  // something happened since the last turn
   std::deque<std::move_only_function<void(Env&)>> deferred_;
   std::function<void()> leader_observer_;
+  std::function<void()> tender_;
   LogWatcher* log_watcher_ = nullptr;
   NodeId leader_;
   Epoch epoch_;
@@ -156,8 +172,9 @@ class Keyspace final : public Group, private replica::Host {
   std::size_t largest_request_ = 0;
   std::uint64_t requests_ = 0;
   bool closed_ = false;
-  bool stirred_ = false;  // the node knows that this seat wants a turn
+  bool stirred_ = false;  // its lane knows that it wants a turn
   std::optional<Nap> nap_;
+  std::uint64_t unflushed_asleep_ = 0;  // at most; thousands of engines are not asked at each look
   Instant active_at_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>();  // a flush may end behind this keyspace
 };

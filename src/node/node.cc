@@ -14,12 +14,6 @@ namespace {
 constexpr KeyspaceId of_the_node{};  // no group has this id
 constexpr TimerId tend_timer{1};
 
-// No keyspace has this name, so 0.1 and 0.2 drop its frames.
-KeyspaceId busy_channel() {
-  static const KeyspaceId id = keyspace_id("/busy");
-  return id;
-}
-
 }  // namespace
 
 Node::Node(Config config, Io& io, Store& store, Tap& tap)
@@ -27,9 +21,9 @@ Node::Node(Config config, Io& io, Store& store, Tap& tap)
       io_(&io),
       store_(&store),
       tap_(&tap),
-      fit_(config_.self, keyspaces_, tap),
+      fit_(config_.self, keyspaces_, lanes_, tap),
       roster_(config_, keyspaces_, io, tap),
-      space_(config_, all_, io, tap) {}
+      space_(config_, all_, lanes_, tap) {}
 
 Node::~Node() { destroy_groups(); }
 
@@ -43,7 +37,7 @@ void Node::destroy_groups() {
   std::erase_if(groups_, [this](const auto& group) { return !keyspaces_.contains(group.first); });
   keyspaces_.clear();
   all_.clear();
-  seats_.clear();
+  apart_.clear();
   groups_.clear();
 }
 
@@ -58,7 +52,11 @@ std::expected<void, std::string> Node::recover() {
 
 std::expected<void, std::string> Node::start() {
   spent_ = std::move(found_.spent);
+  for (const auto& keyspace : config_.keyspaces) {
+    if (keyspace.stays_home && keyspace.counts) Lanes::count(lanes_.home(), 1);  // the others go elsewhere
+  }
   for (auto& keyspace : std::exchange(config_.keyspaces, {})) {
+    if (keyspace.stays_home && keyspace.counts) Lanes::count(lanes_.home(), -1);
     if (auto added = add(std::move(keyspace)); !added) return added;
   }
   for (const auto& group : std::exchange(config_.groups, {})) {
@@ -66,7 +64,7 @@ std::expected<void, std::string> Node::start() {
   }
   found_ = {};
   roster_.link();
-  for (auto& [id, seat] : seats_) seat->start();
+  for (auto& [id, keyspace] : apart_) keyspace->start();
   for (auto& [id, group] : groups_) group->start();
   space_.watch(false);
   tend_later();
@@ -92,6 +90,7 @@ std::expected<void, std::string> Node::add(KeyspaceConfig config) {
 
 Keyspace& Node::make(KeyspaceConfig config, Found::State state, Recovered log) {
   const KeyspaceId id = config.group();
+  lanes_.gather();
   fit_.has_protocols_of(config);
   config.settings.self = config.replica.self = config.seat ? config.seat : config_.self;
   if (!config.seat) config.settings.initial = config_.initial;
@@ -100,13 +99,18 @@ Keyspace& Node::make(KeyspaceConfig config, Found::State state, Recovered log) {
   for (const auto& [sponsor, info] : config_.sponsors) config.replica.signing.sponsors.push_back(sponsor);
 
   tap_->recovered(id, log, replica::State::read_applied(*state.live).index);
+  const Lane::Visit visit(config.stays_home ? lanes_.home() : lanes_.emptiest());
   auto made = std::make_unique<Keyspace>(*this, std::move(config), std::move(state.home),
                                          std::move(state.live), std::move(log));
   Keyspace& keyspace = *made;
   all_[id] = &keyspace;
-  if (keyspace.seated()) return *(seats_[id] = std::move(made));
+  if (keyspace.apart()) {
+    apart_[id] = std::move(made);
+  } else {
+    groups_[id] = std::move(made);
+  }
+  if (keyspace.seated()) return keyspace;
   keyspaces_[id] = &keyspace;
-  groups_[id] = std::move(made);
   const Membership known = keyspace.status().membership;
   roster_.note(id, known.members.empty() ? config_.initial : known);
   return keyspace;
@@ -115,7 +119,7 @@ Keyspace& Node::make(KeyspaceConfig config, Found::State state, Recovered log) {
 std::expected<void, std::string> Node::add(const GroupConfig& config) {
   const KeyspaceId id = keyspace_id(config.name);
   const std::string it = "participant '" + config.name + "'";
-  if (groups_.contains(id)) return std::unexpected(it + ": a keyspace or another participant has that name");
+  if (group(id) != nullptr) return std::unexpected(it + ": a keyspace or another participant has that name");
   if (keyspaces_.empty()) roster_.note(id, config_.initial);
   auto group = config.make(*this, id, std::move(found_.log[id]));
   if (!group) return std::unexpected(it + " was not made");
@@ -149,6 +153,7 @@ Group* Node::group(KeyspaceId id) const {
 // What its pool wants.
 
 void Node::seat_by(Seating& seating) {
+  lanes_.gather();
   seating_ = &seating;
   fit_.seat_by(seating_);
   roster_.seat_by(seating_);
@@ -168,12 +173,16 @@ std::expected<Keyspace*, std::string> Node::add_seat(KeyspaceConfig config) {
 void Node::unload(KeyspaceId id) {
   Keyspace* keyspace = find(id);
   if (keyspace == nullptr) return;
+  lanes_.gather();
   keyspace->close();
-  io_->end_flush(id);
+  Io& its = keyspace->lane().io();
+  its.end_flush(id);
+  if (&its != io_) its.hand_over_log();  // before the end of the group, which the home lane writes
   all_.erase(id);
-  if (seats_.erase(id) != 0) return;
-  keyspaces_.erase(id);
+  const bool configured = keyspaces_.erase(id) != 0;
+  apart_.erase(id);
   groups_.erase(id);
+  if (!configured) return;
   roster_.forget(id);
   roster_.link();
 }
@@ -188,17 +197,16 @@ void Node::erase(KeyspaceId id, const std::string& state) {
 
 // A turn.
 
-void Node::begin_turn() {
-  if (const auto rest = load_.next_turn(io_->env().now)) io_->announce(busy_channel(), codec::encode(*rest));
-}
-
 void Node::receive(NodeId from, KeyspaceId group, const Bytes& frame) {
   if (group == busy_channel()) {
-    if (const auto time = codec::decode<Duration>(frame)) load_.told(from, *time, io_->env().now);
+    if (const auto time = codec::decode<Duration>(frame)) lanes_.peer_is_busy(from, *time);
     return;
   }
   weigh(frame.size());
-  if (const auto found = groups_.find(group); found != groups_.end()) found->second->receive(from, frame);
+  if (const auto found = groups_.find(group); found != groups_.end())
+    return found->second->receive(from, frame);
+  if (const auto found = keyspaces_.find(group); found != keyspaces_.end())
+    found->second->receive(from, frame);
 }
 
 void Node::timer(KeyspaceId group, TimerId id) {
@@ -211,22 +219,20 @@ void Node::persisted(KeyspaceId group, Ticket upto) {
 }
 
 void Node::disconnected(NodeId peer) {
-  load_.gone(peer);
+  lanes_.peer_is_gone(peer);
   if (seating_ != nullptr) seating_->link_lost(peer);
 }
 
 bool Node::turn() {
-  for (const KeyspaceId id : std::exchange(stirred_, {})) {
-    if (Keyspace* seat = find(id); seat != nullptr && seat->turn()) stirred_.push_back(id);
-  }
-  bool more = false;
+  Lane& home = lanes_.home();
+  bool more = home.turn();
   for (auto& [id, group] : groups_) more |= group->turn();
-  return space_.watch_as_the_log_grows() || more || !stirred_.empty();
+  return space_.watch_as_the_log_grows() || more || home.stirred();
 }
 
 void Node::close() {
   for (auto& [id, group] : groups_) group->close();
-  for (auto& [id, seat] : seats_) seat->close();
+  for (auto& [id, keyspace] : apart_) keyspace->close();
 }
 
 void Node::tend_later() {
@@ -236,6 +242,7 @@ void Node::tend_later() {
 
 // What needs no haste, but must happen while nothing else does.
 void Node::tend() {
+  lanes_.gather();
   space_.bound_log();
   space_.watch(true);
   for (const auto& [id, keyspace] : all_) keyspace->tend();
@@ -245,33 +252,23 @@ void Node::tend() {
 
 // What groups want.
 
-void Node::send(NodeId to, KeyspaceId group, Bytes frame) {
-  weigh(frame.size());
-  io_->send(to, group, std::move(frame));
-}
-
 void Node::persist(KeyspaceId group, Ticket ticket, std::vector<Write> writes) {
-  const std::size_t bytes = entry_bytes(writes);
-  io_->append(group, ticket, std::move(writes));
-  space_.logged(bytes);
-  weigh(bytes);
+  lanes_.here().persist(group, ticket, std::move(writes));
 }
 
-void Node::weigh(std::size_t bytes) {
-  if (load_.weigh(bytes)) tell_if_busy();
+// The home lane looks at the disk, and may have nothing else to do.
+void Node::logged(std::size_t bytes) {
+  if (space_.logged(bytes) && lanes_.home().foreign()) io_->wake();
 }
 
-// At once: the end of the turn may be too late, and what is sent later waits behind the large frames.
-void Node::tell_if_busy() {
-  if (const auto time = load_.look(io_->env().now)) io_->announce(busy_channel(), codec::encode(*time));
-}
-
-// A follower waits only for its leader: busy followers must not keep each other from replacing a dead one.
-bool Node::excused(NodeId leader, Instant at) const {
-  return leader == id() ? load_.anybody(at) : load_.is(leader, at);
+void Node::at_home(KeyspaceId id, std::move_only_function<void(Keyspace&)> call) {
+  lanes_.home().run([this, id, call = std::move(call)]() mutable {
+    if (Keyspace* keyspace = find(id)) call(*keyspace);
+  });
 }
 
 void Node::halt(const std::string& reason) {
+  if (lanes_.home().foreign()) return lanes_.home().run([this, reason] { halt(reason); });
   if (halted_) return;
   halted_ = reason;
   tap_->say(Tap::Level::critical, "this node stops: " + reason);
@@ -279,16 +276,23 @@ void Node::halt(const std::string& reason) {
 }
 
 void Node::fail(Keyspace& keyspace, const std::string& reason) {
+  if (lanes_.home().foreign())
+    return at_home(keyspace.id(), [this, reason](Keyspace& its) { fail(its, reason); });
   if (seating_ == nullptr || !seating_->failed(keyspace)) return halt(reason);
   tap_->say(Tap::Level::critical, "a replica stops, and this node goes on without it: " + reason);
 }
 
 void Node::changed(Keyspace& keyspace) {
-  if (seating_ != nullptr) seating_->changed(keyspace);
+  if (seating_ == nullptr) return;
+  if (!lanes_.home().foreign()) return seating_->changed(keyspace);
+  at_home(keyspace.id(), [this](Keyspace& its) { changed(its); });
 }
 
 void Node::membership_changed(KeyspaceId keyspace, const Membership& membership) {
-  if (!seats_.contains(keyspace)) {
+  if (lanes_.home().foreign())
+    return at_home(keyspace, [this, membership](Keyspace& its) { membership_changed(its.id(), membership); });
+  if (keyspaces_.contains(keyspace)) {
+    lanes_.gather();
     roster_.note(keyspace, membership);
     roster_.link();
   }
@@ -299,10 +303,19 @@ void Node::keep_key(NodeId member, const std::string& key) {
   if (io_->key_of(member) == key) return;
   if (member == id())
     return halt("the members know this node by another key than node.key holds: restore that file");
+  lanes_.gather();
   io_->keep_key(member, key);
 }
 
 void Node::change_protocol(Keyspace& keyspace, const std::string& protocol, ProtocolChanged done) {
+  if (keyspace.lane().foreign() && lanes_.home().foreign()) {  // only the home lane may visit another
+    return lanes_.home().run(
+        [this, id = keyspace.id(), protocol, done = lanes_.home().back(std::move(done))]() mutable {
+          Keyspace* its = find(id);
+          its != nullptr ? change_protocol(*its, protocol, std::move(done))
+                         : done(std::unexpected("the keyspace has left this node"));
+        });
+  }
   if (auto able = fit_.all_run(keyspace, protocol); !able) return done(std::unexpected(able.error()));
   if (seating_ != nullptr && keyspace.may_lie_under(protocol))
     return done(std::unexpected("a pool trusts its nodes, so its keyspaces can not run " + protocol));
@@ -327,7 +340,9 @@ void Node::left(KeyspaceId keyspace, const std::string& how_known) {
 }
 
 void Node::leave(const std::string& how_known) {
-  if (std::exchange(removed_, true)) return;
+  if (removed_) return;
+  lanes_.gather();
+  removed_ = true;
   tap_->say(Tap::Level::critical,
             fmt::format("the cluster has removed this member, {:x}, for good ({})", id().value, how_known));
   if (auto marked = store_->mark_removed(); !marked) tap_->say(Tap::Level::warning, marked.error());

@@ -8,7 +8,7 @@
 //     while (node.turn()) {}
 //   }
 //
-// All calls come from one thread.
+// All calls come from one thread, unless it has a crew: see lane.h.
 #pragma once
 
 #include <cstddef>
@@ -23,12 +23,12 @@
 #include <utility>
 #include <vector>
 
-#include "node/busy.h"
 #include "node/config.h"
 #include "node/fit.h"
 #include "node/group.h"
 #include "node/io.h"
 #include "node/keyspace.h"
+#include "node/lane.h"
 #include "node/recovery.h"
 #include "node/roster.h"
 #include "node/seating.h"
@@ -77,9 +77,11 @@ class Node {
   }
 
   // For whoever drives it.
+  [[nodiscard]] Lanes& lanes() { return lanes_; }
+  [[nodiscard]] const Lanes& lanes() const { return lanes_; }
   [[nodiscard]] std::expected<void, std::string> recover();  // reads the store, and uses no Io
   [[nodiscard]] std::expected<void, std::string> start();    // makes the groups from that
-  void begin_turn();
+  void begin_turn() { lanes_.home().begin_turn(); }
   void receive(NodeId from, KeyspaceId group, const Bytes& frame);
   void timer(KeyspaceId group, TimerId id);
   void persisted(KeyspaceId group, Ticket upto);
@@ -107,18 +109,18 @@ class Node {
   [[nodiscard]] NodeId node_of(NodeId member) const {
     return seating_ != nullptr ? seating_->node_of(member) : member;
   }
-  void stir(KeyspaceId seat) { stirred_.push_back(seat); }   // it wants a turn
   void changed(Keyspace& keyspace);                          // as Seating has it
   void fail(Keyspace& keyspace, const std::string& reason);  // in a pool it stops alone; else the node halts
   [[nodiscard]] Io& io() { return *io_; }
   [[nodiscard]] Tap& tap() { return *tap_; }
-  void send(NodeId to, KeyspaceId group, Bytes frame);
+  // As the caller's lane has them.
+  void send(NodeId to, KeyspaceId group, Bytes frame) { lanes_.here().send(to, group, std::move(frame)); }
   void persist(KeyspaceId group, Ticket ticket, std::vector<Write> writes);
-  void write_log() { io_->write_log(); }  // at once, not at the end of the turn
-  void weigh(std::size_t bytes);          // that are about to be handled
-  void tell_if_busy();                    // between two pieces of work
-  // Whether the silence of others is excused for a keyspace with this leader.
-  [[nodiscard]] bool excused(NodeId leader, Instant at) const;
+  void write_log() { lanes_.here().io().write_log(); }  // at once, not at the end of the turn
+  void weigh(std::size_t bytes) { lanes_.here().weigh(bytes); }
+  void tell_if_busy() { lanes_.here().tell_if_busy(); }
+  [[nodiscard]] bool excused(NodeId leader, Instant at) const { return lanes_.home().excused(leader, at); }
+  void logged(std::size_t bytes);
   void halt(const std::string& reason);
   void membership_changed(KeyspaceId keyspace, const Membership& membership);
   [[nodiscard]] std::string key_of(NodeId member) const { return io_->key_of(member); }
@@ -133,6 +135,7 @@ class Node {
   [[nodiscard]] std::expected<void, std::string> add(const GroupConfig& config);
   [[nodiscard]] Keyspace& make(KeyspaceConfig config, Found::State state, Recovered log);
   [[nodiscard]] Group* group(KeyspaceId id) const;
+  void at_home(KeyspaceId id, std::move_only_function<void(Keyspace&)> call);  // unless it is gone by then
   void tend_later();
   void tend();
   void left(KeyspaceId keyspace, const std::string& how_known);
@@ -141,19 +144,19 @@ class Node {
   Io* io_;
   Store* store_;
   Tap* tap_;
+  Lanes lanes_{*this, *io_};
   Found found_;  // from recover() until start()
   std::map<KeyspaceId, std::unique_ptr<Group>> groups_;
-  Keyspaces keyspaces_;  // among them
-  // Apart, because there may be thousands: only those that something has happened to get a turn.
-  std::map<KeyspaceId, std::unique_ptr<Keyspace>> seats_;
-  std::vector<KeyspaceId> stirred_;
-  Keyspaces all_;  // of both kinds
+  // Those that get a turn only when something has happened to them: seats, because there may be thousands,
+  // and the keyspaces of other lanes.
+  std::map<KeyspaceId, std::unique_ptr<Keyspace>> apart_;
+  Keyspaces keyspaces_;  // of the configuration
+  Keyspaces all_;        // seats too
   std::set<KeyspaceId> spent_;
   Seating* seating_ = nullptr;
   Fit fit_;
   Roster roster_;
   Space space_;
-  Busy load_;
   std::optional<std::string> halted_;
   bool removed_ = false;
   std::move_only_function<void()> on_removed_;

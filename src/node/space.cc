@@ -6,6 +6,11 @@
 #include <fmt/format.h>
 
 namespace quorate::node {
+namespace {
+
+constexpr std::uint64_t bytes_between_looks = 1U << 20U;
+
+}  // namespace
 
 // The log is shared, and cut only in front of what every keyspace has in its state. One in which little
 // happens would hold all that the others wrote since: it is asked for a checkpoint out of turn.
@@ -34,11 +39,18 @@ void Space::checkpoint_sleepers() {
   }
 }
 
-// A disk can fill up between two looks of the clock.
+bool Space::logged(std::size_t bytes) {
+  const std::uint64_t before = unseen_.fetch_add(bytes);
+  return before < bytes_between_looks && before + bytes >= bytes_between_looks;
+}
+
+// A disk can fill up between two looks of the clock. A whole look stops all lanes, so it waits for the clock
+// while ten times as much is free as is wanted.
 bool Space::watch_as_the_log_grows() {
-  constexpr std::uint64_t step = 1U << 20U;
-  if (unseen_ < step) return false;
+  if (unseen_ < bytes_between_looks) return false;
   unseen_ = 0;
+  if (const auto space = io_->space(); space && !pressed_ && !low_ && space->free / 10 > wanted_)
+    return false;
   watch(false);
   return pressed_;
 }
@@ -49,10 +61,12 @@ bool Space::watch_as_the_log_grows() {
 void Space::watch(bool flush_had_time) {
   const auto space = io_->space();
   if (!space) return;
+  lanes_->gather();
   free_bytes_ = space->free;
   const std::uint64_t reserve = std::min(config_->reserve_bytes, space->total / 8);
   std::uint64_t wanted = reserve;
-  for (const auto& [id, keyspace] : *keyspaces_) wanted += keyspace->engine().bytes_unflushed();
+  for (const auto& [id, keyspace] : *keyspaces_) wanted += keyspace->bytes_unflushed();
+  wanted_ = wanted;
   const bool pressed = space->free < wanted;
   if (pressed && !pressed_) {
     for (const auto& [id, keyspace] : *keyspaces_) keyspace->checkpoint();

@@ -42,6 +42,7 @@ class Store {
   };
   [[nodiscard]] virtual OfLog<Log> open_log() = 0;
   [[nodiscard]] virtual OfLog<storage::Wal::Salvage> salvage_log() = 0;  // closes the log
+  [[nodiscard]] virtual OfLog<storage::Wal::Salvage> abandon_log() { return salvage_log(); }  // saves nothing
   using Beginnings = std::map<KeyspaceId, std::vector<Write>>;
   [[nodiscard]] virtual OfLog<void> begin_log_anew(const storage::Wal::Salvage& saved,
                                                    const Beginnings& beginnings) = 0;

@@ -6,6 +6,7 @@
 #include "storage/growing_home.h"
 #include "storage/posix_disk.h"
 #include "storage/rocks_engine.h"
+#include "storage/wal_salvage.h"
 
 namespace quorate::runtime {
 
@@ -35,6 +36,8 @@ Files::OfLog<storage::Wal::Salvage> Files::salvage_log() {
   log_.reset();
   return storage::Wal::salvage(*log_disk_, log_config_);
 }
+
+Files::OfLog<storage::Wal::Salvage> Files::abandon_log() { return storage::wal::abandon(*log_disk_); }
 
 Files::OfLog<void> Files::begin_log_anew(const storage::Wal::Salvage& saved, const Beginnings& beginnings) {
   return storage::Wal::begin_anew(*log_disk_, log_config_, saved, beginnings);

@@ -32,6 +32,7 @@ class Files final : public node::Store {
   [[nodiscard]] Told<std::vector<std::string>> states_held() override;
   [[nodiscard]] OfLog<Log> open_log() override;
   [[nodiscard]] OfLog<storage::Wal::Salvage> salvage_log() override;
+  [[nodiscard]] OfLog<storage::Wal::Salvage> abandon_log() override;
   [[nodiscard]] OfLog<void> begin_log_anew(const storage::Wal::Salvage& saved,
                                            const Beginnings& beginnings) override;
   [[nodiscard]] std::unique_ptr<storage::EngineHome> home(const KeyspaceConfig& keyspace) override;

@@ -111,6 +111,7 @@ std::expected<void, std::string> Keys::read() {
                       "it again with an empty data directory",
                       path, number));
     }
+    const std::lock_guard lock(changing_);
     members_.try_emplace(id, *key);
   }
   return {};
@@ -124,7 +125,10 @@ std::string Keys::of(NodeId member) const {
 std::expected<void, std::string> Keys::keep(NodeId member, const std::string& key) {
   const auto parsed = crypto::Key::from_public(key);
   if (!parsed) return std::unexpected("the key of node " + to_string(member) + " is no Ed25519 key");
-  members_.insert_or_assign(member, *parsed);
+  {
+    const std::lock_guard lock(changing_);
+    members_.insert_or_assign(member, *parsed);
+  }
   if (auto others = read(); !others) return others;  // what an operator has added stays
   std::string text;
   for (const auto& [id, its] : members_) text += to_string(id) + " " + key_text(its.public_bytes()) + "\n";
@@ -136,8 +140,12 @@ Bytes Keys::sign(NodeId as, std::string_view text) const {
 }
 
 bool Keys::verify(NodeId by, std::string_view text, const Bytes& signature) const {
+  std::unique_lock lock(changing_);
   const auto known = members_.find(by);
-  return known != members_.end() && known->second.verify(text, signature.view());
+  if (known == members_.end()) return false;
+  const crypto::Key key = known->second;
+  lock.unlock();
+  return key.verify(text, signature.view());
 }
 
 }  // namespace quorate::runtime

@@ -7,6 +7,7 @@
 #include <expected>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <string>
 
 #include "core/keyring.h"
@@ -42,6 +43,7 @@ class Keys final : public Keyring {
   NodeId self_;
   crypto::Key own_;
   std::map<NodeId, crypto::Key> members_;
+  mutable std::mutex changing_;  // members_: other threads call verify()
 };
 
 }  // namespace quorate::runtime

@@ -64,7 +64,13 @@ void Links::received(NodeId from, KeyspaceId keyspace, Bytes frame) {
 }
 
 void Links::connection_changed(NodeId peer, bool connected) {
-  if (!connected) node_->disconnected(peer);
+  node_->lanes().gather();
+  if (connected) {
+    up_.insert(peer);
+    return;
+  }
+  up_.erase(peer);
+  node_->disconnected(peer);
 }
 
 // Only nodes of a pool and members of Byzantine keyspaces are held to a key: the others may run release 0.1,
@@ -75,12 +81,14 @@ std::optional<std::string> Links::wrong_key(NodeId peer, const std::string& key,
     return "node " + to_hex(peer) +
            " has not proven the key that the pool has for it: its node.key was replaced";
   const bool bound = std::ranges::any_of(node_->keyspaces(), [&](const Keyspace* each) {
-    return each->byzantine() && std::ranges::count(each->counting(), peer) != 0;
+    return each->byzantine() && (std::ranges::count(each->counting(), peer) != 0 ||
+                                 each->status().membership.find(peer) != nullptr);
   });
   if (!bound) return std::nullopt;
   const std::string node = "node " + to_string(peer);
   if (key.empty()) return node + " has proven no key, and a Byzantine protocol needs one: upgrade it";
   if (keys_->of(peer).empty()) {
+    node_->lanes().gather();
     if (auto read = keys_->read(); !read) return read.error();
   }
   const std::string known = keys_->of(peer);

@@ -5,6 +5,7 @@
 #include <expected>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,7 @@ class Links final : private net::PeersHandler {
   void flush() { peers_.flush(); }
   void stop() { peers_.stop(); }
   [[nodiscard]] net::Peers& peers() { return peers_; }
+  [[nodiscard]] bool is_up(NodeId peer) const { return up_.contains(peer); }
 
   // As node::Io has them.
   void send(NodeId to, KeyspaceId group, Bytes frame) { peers_.send(to, group, std::move(frame)); }
@@ -54,6 +56,7 @@ class Links final : private net::PeersHandler {
 
   node::Node* node_ = nullptr;
   std::shared_ptr<Keys> keys_;
+  std::set<NodeId> up_;
   bool unchecked_ = false;  // members or their keys have changed since the links were checked
   net::Peers peers_;
 };

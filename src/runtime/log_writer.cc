@@ -23,65 +23,68 @@ constexpr double quick_seconds = 0.001;
 LogWriter::LogWriter(boost::asio::io_context& context, std::unique_ptr<storage::Wal> wal,
                      std::move_only_function<void(const Durable&)> durable,
                      std::move_only_function<void(const std::string&)> failed)
-    : context_(context), wal_(std::move(wal)), durable_(std::move(durable)), failed_(std::move(failed)) {
+    : desk_(*this, context, std::move(durable)), wal_(std::move(wal)), failed_(std::move(failed)) {
   stats_ = wal_->stats();
   thread_ = std::thread([this] { run(); });
 }
 
 LogWriter::~LogWriter() { stop(); }
 
-std::size_t LogWriter::stage(KeyspaceId keyspace, Ticket ticket, std::vector<Write> writes) {
+std::size_t LogWriter::Desk::stage(KeyspaceId keyspace, Ticket ticket, std::vector<Write> writes) {
   const std::size_t bytes = node::entry_bytes(writes);
   staged_bytes_ += bytes;
   staged_ever_ += bytes;
-  staged_.push_back({keyspace, ticket, std::move(writes)});
+  staged_.push_back({this, keyspace, ticket, std::move(writes)});
   return bytes;
 }
 
-bool LogWriter::submit() {
+bool LogWriter::Desk::submit() {
   if (staged_.empty()) return false;
   if (staged_bytes_ <= small_bytes && write_here()) return true;
   give();
   return false;
 }
 
-void LogWriter::hand_over() {
+void LogWriter::Desk::hand_over() {
   if (staged_bytes_ > small_bytes) give();
 }
 
-void LogWriter::give() {
+void LogWriter::Desk::give() {
   staged_bytes_ = 0;
   bool wake = false;
   {
-    const std::lock_guard lock(mutex_);
-    if (submitted_.empty()) {
-      submitted_.swap(staged_);
+    const std::lock_guard lock(writer_.mutex_);
+    if (writer_.submitted_.empty()) {
+      writer_.submitted_.swap(staged_);
     } else {
-      std::ranges::move(staged_, std::back_inserter(submitted_));
+      std::ranges::move(staged_, std::back_inserter(writer_.submitted_));
     }
-    wake = waiting_;
+    wake = writer_.waiting_ && !writer_.lent_;
   }
   staged_.clear();
-  if (wake) wake_.notify_one();
+  if (wake) writer_.wake_.notify_one();
 }
 
-// While the thread waits it does not touch the log, and without the lock it does not stop waiting.
-bool LogWriter::write_here() {
+// While the thread waits it does not touch the log, and while the log is lent it does not stop waiting.
+bool LogWriter::Desk::write_here() {
+  std::unique_lock lock(writer_.mutex_);
+  const bool idle = writer_.waiting_ && !writer_.lent_ && writer_.submitted_.empty() && done_.empty();
+  if (!idle || writer_.stopping_ || writer_.broken_ || writer_.recent_seconds_ > quick_seconds) return false;
+  writer_.lent_ = true;
+  lock.unlock();
+  staged_bytes_ = 0;
+  const std::vector<Item> batch = std::exchange(staged_, {});
+  const auto seconds = writer_.write(batch);
+  lock.lock();
+  writer_.lent_ = false;
+  writer_.broken_ = !seconds;
+  if (seconds) writer_.note(*seconds);
+  const bool wanted = !writer_.submitted_.empty() || writer_.stopping_;
+  lock.unlock();
+  if (wanted) writer_.wake_.notify_one();
+  if (!seconds) return false;
   Durable durable;
-  {
-    const std::lock_guard lock(mutex_);
-    const bool idle = waiting_ && submitted_.empty() && !stopping_ && done_.empty();
-    if (!idle || recent_seconds_ > quick_seconds) return false;
-    staged_bytes_ = 0;
-    const std::vector<Item> batch = std::exchange(staged_, {});
-    const auto seconds = write(batch);
-    if (!seconds) {
-      stopping_ = true;
-      return false;
-    }
-    note(*seconds);
-    for (const auto& item : batch) durable[item.keyspace] = item.ticket;
-  }
+  for (const auto& item : batch) durable[item.keyspace] = item.ticket;
   durable_(durable);
   return true;
 }
@@ -103,9 +106,9 @@ void LogWriter::run() {
     {
       std::unique_lock lock(mutex_);
       waiting_ = true;
-      wake_.wait(lock, [this] { return stopping_ || !submitted_.empty(); });
+      wake_.wait(lock, [this] { return !lent_ && (stopping_ || !submitted_.empty()); });
       waiting_ = false;
-      if (submitted_.empty()) return;
+      if (submitted_.empty() || broken_) return;
       batch.clear();
       batch.swap(submitted_);
     }
@@ -138,31 +141,33 @@ void LogWriter::note(double seconds) {
 }
 
 void LogWriter::report(const std::vector<Item>& batch, double seconds) {
-  bool post = false;
+  std::vector<Desk*> to_tell;
   {
     const std::lock_guard lock(mutex_);
     note(seconds);
-    for (const auto& item : batch) done_[item.keyspace] = item.ticket;
-    post = !std::exchange(delivery_posted_, true);
+    for (const auto& item : batch) {
+      if (item.desk->done_.empty()) to_tell.push_back(item.desk);
+      item.desk->done_[item.keyspace] = item.ticket;
+    }
   }
-  if (!post) return;
-  boost::asio::post(context_, [this, alive = alive_] {
-    if (alive->load()) deliver();
-  });
+  for (Desk* desk : to_tell) {
+    boost::asio::post(desk->context_, [desk, alive = alive_] {
+      if (alive->load()) desk->deliver();
+    });
+  }
 }
 
-void LogWriter::deliver() {
+void LogWriter::Desk::deliver() {
   Durable done;
   {
-    const std::lock_guard lock(mutex_);
+    const std::lock_guard lock(writer_.mutex_);
     done.swap(done_);
-    delivery_posted_ = false;
   }
   durable_(done);
 }
 
 void LogWriter::fail(const std::string& reason) {
-  boost::asio::post(context_, [this, alive = alive_, reason] {
+  boost::asio::post(desk_.context_, [this, alive = alive_, reason] {
     if (alive->load()) failed_(reason);
   });
 }

@@ -7,16 +7,12 @@
 
 #include "core/codec.h"
 #include "core/id_text.h"
-#include "runtime/clock.h"
 #include "runtime/files.h"
+#include "runtime/reactors.h"
 #include "runtime/real_io.h"
-#include "runtime/time_slice.h"
 
 namespace quorate::runtime {
 namespace {
-
-// How many completions are taken before the turn ends and their results go out.
-constexpr int completions_per_turn = 256;
 
 // The identity of this start. What the directory has kept counts more than the configuration.
 std::expected<Identity, std::string> begin_in(DataDirectory& directory, Identity identity) {
@@ -78,6 +74,7 @@ Node::Node(boost::asio::io_context& context, node::Config config, std::unique_pt
       real_(std::move(io)) {}
 
 Node::~Node() {
+  reactors_->stop();
   close();
   real_->stop();
   destroy_groups();
@@ -94,6 +91,7 @@ std::expected<std::unique_ptr<Node>, std::string> Node::open(boost::asio::io_con
   if (!files) return std::unexpected(files.error());
   auto io = std::make_unique<RealIo>(context, config, *keys, (*files)->log_disk());
   std::unique_ptr<Node> node(new Node(context, without_io(config, *keys), std::move(io), *std::move(files)));
+  node->reactors_ = std::make_unique<Reactors>(*node, *node->real_, config.cores);
   auto step = node->recover();
   if (step) step = node->real_->serve(*node, node->files_->take_log(), config.listen);
   if (step) step = node->start();
@@ -102,12 +100,7 @@ std::expected<std::unique_ptr<Node>, std::string> Node::open(boost::asio::io_con
 }
 
 std::expected<void, std::string> Node::run() {
-  prefer_short_turns();
-  while (!stopping_ && !halted()) {
-    wait_for_input();
-    fire_timers();
-    end_turn();
-  }
+  reactors_->run([this] { return stopping_ || halted(); });
   real_->links().flush();
   close();
   if (const auto& reason = halted()) return std::unexpected(*reason);
@@ -128,37 +121,9 @@ void Node::flush_states() {
   }
 }
 
-// Sockets before timers: after a pause of the process, the heartbeat that waits in a socket's buffer must be
-// seen before the time-out that it would have prevented.
-void Node::wait_for_input() {
-  int taken = 0;
-  begin_turn();
-  if (!busy_) {
-    const auto next = timers().next();
-    taken += static_cast<int>(next ? context_.run_one_until(to_steady(*next)) : context_.run_one());
-  }
-  do {
-    tell_if_busy();
-  } while (taken++ < completions_per_turn && context_.poll_one() != 0);
-}
-
-void Node::fire_timers() {
-  const Instant moment = now();
-  while (auto due = timers().take_due(moment)) timer(due->first, due->second);
-}
-
-// Messages before the log: the followers' flushes run beside this node's own.
-void Node::end_turn() {
-  constexpr int rounds = 4;  // what waited for the log may write to it again
-  for (int round = 0; round < rounds; ++round) {
-    busy_ = turn();
-    real_->links().flush();
-    if (!real_->log().submit()) return;
-  }
-  busy_ = true;
-}
-
 void Node::post(std::move_only_function<void()> call) { boost::asio::post(context_, std::move(call)); }
+
+bool Node::is_side_thread() const { return reactors_->is_side_thread(); }
 
 void Node::stop() {
   post([this] { stopping_ = true; });
@@ -185,21 +150,39 @@ std::vector<NodeId> Node::known_at(const std::vector<std::string>& peer_urls,
 }
 
 net::Peers& Node::links() { return real_->links().peers(); }
-std::vector<net::Peers::PeerStatus> Node::peers() const { return real_->links().peers().status(); }
+boost::asio::io_context& Node::context_of(const Keyspace& keyspace) {
+  return Reactor::of(keyspace.lane()).context();
+}
+
+std::vector<net::Peers::PeerStatus> Node::peers() const {
+  lanes().home().claim();
+  return real_->links().peers().status();
+}
+
+bool Node::is_linked(NodeId peer) const { return real_->links().is_up(peer); }
 Durations Node::flush_times() const { return real_->log().flush_times(); }
-const Durations& Node::state_flush_times() const { return real_->background().flush_times(); }
-const Durations& Node::state_flush_times_a_mib() const { return real_->background().flush_times_a_mib(); }
+
+const Durations& Node::state_flush_times() const {
+  lanes().home().claim();
+  return real_->background().flush_times();
+}
+
+const Durations& Node::state_flush_times_a_mib() const {
+  lanes().home().claim();
+  return real_->background().flush_times_a_mib();
+}
+
 Timers& Node::timers() { return real_->timers(); }
 
 void Node::flush_state(storage::Engine& engine,
                        std::move_only_function<void(const storage::IoResult<void>&)> done) {
-  real_->background().flush(engine, std::move(done));
+  real_->background().flush(engine, Reactor::of(lanes().here()).context(), std::move(done));
 }
 
 void Node::await_flushes() { real_->background().await_flushes(); }
 
 void Node::compact_state(storage::Engine& engine, std::function<void(storage::IoResult<void>)> done) {
-  real_->background().compact(engine, std::move(done));
+  real_->background().compact(engine, Reactor::of(lanes().here()).context(), std::move(done));
 }
 
 }  // namespace quorate::runtime

@@ -7,7 +7,8 @@
 //   node->keyspace("mine")->propose(command, [](replica::Outcome<Bytes> result) { ... });
 //   std::expected<void, std::string> end = node->run();                           // until stop()
 //
-// Every call but stop() and post() belongs to the thread that calls run().
+// Every call but stop() and post() belongs to the thread that calls run(). With NodeConfig::cores, keyspaces
+// run on further threads: node/lane.h tells what may be called where.
 #pragma once
 
 #include <chrono>
@@ -59,9 +60,11 @@ struct NodeConfig {
   std::vector<ParticipantConfig> participants = {};  // beside the keyspaces
   std::function<NodeId(NodeId)> listed_as = {};      // a member's id in `addresses`, if not its own
   node::Recall recall = {};                          // of its pool, which is one of the participants
+  std::size_t cores = 1;                             // reactors at most; one begins when it gets a keyspace
 };
 
 class Files;
+class Reactors;
 class RealIo;
 
 class Node final : public node::Node {
@@ -75,9 +78,12 @@ class Node final : public node::Node {
   void stop();                                      // from any thread, also from a signal's handler in Asio
   void post(std::move_only_function<void()> call);  // from any thread
   [[nodiscard]] boost::asio::io_context& context() { return context_; }
+  [[nodiscard]] bool is_side_thread() const;  // of the caller, which may be any
+  [[nodiscard]] static boost::asio::io_context& context_of(const Keyspace& keyspace);  // for its service
 
   [[nodiscard]] net::Peers& links();  // for questions
   [[nodiscard]] std::vector<net::Peers::PeerStatus> peers() const;
+  [[nodiscard]] bool is_linked(NodeId peer) const;  // far cheaper on a side lane
   // The ids that other keyspaces have for whom one reaches there, but for those that this one used up.
   [[nodiscard]] std::vector<NodeId> known_at(const std::vector<std::string>& peer_urls,
                                              const Keyspace& keyspace) const;
@@ -101,17 +107,14 @@ class Node final : public node::Node {
 
   Node(boost::asio::io_context& context, node::Config config, std::unique_ptr<RealIo> io,
        std::unique_ptr<Files> files);
-  void wait_for_input();
-  void fire_timers();
-  void end_turn();
   void flush_states();
 
   boost::asio::io_context& context_;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
   std::unique_ptr<Files> files_;
   std::unique_ptr<RealIo> real_;
+  std::unique_ptr<Reactors> reactors_;
   bool stopping_ = false;
-  bool busy_ = false;  // a group has more to do without waiting
 };
 
 }  // namespace quorate::runtime

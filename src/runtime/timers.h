@@ -36,22 +36,29 @@ class Timers {
     return queue_.top().first;
   }
 
-  // One timer that is due, removed; in the order of their times.
-  [[nodiscard]] std::optional<Key> take_due(Instant now) {
+  // Whether a timer is due. If not, next() is later than `now`.
+  [[nodiscard]] bool any_due(Instant now) {
     while (!queue_.empty() && queue_.top().first <= now) {
       const auto [when, key] = queue_.top();
-      queue_.pop();
       const auto found = timers_.find(key);
-      if (found == timers_.end() || found->second.queued != when) continue;  // cancelled, or superseded
-      if (found->second.at > when) {                                         // moved later meanwhile
-        found->second.queued = found->second.at;
-        queue_.emplace(found->second.at, key);
-        continue;
-      }
-      timers_.erase(found);
-      return key;
+      const bool counts =
+          found != timers_.end() && found->second.queued == when;  // else cancelled, or superseded
+      if (counts && found->second.at <= when) return true;
+      queue_.pop();
+      if (!counts) continue;
+      found->second.queued = found->second.at;  // moved later meanwhile
+      queue_.emplace(found->second.at, key);
     }
-    return std::nullopt;
+    return false;
+  }
+
+  // One timer that is due, removed; in the order of their times.
+  [[nodiscard]] std::optional<Key> take_due(Instant now) {
+    if (!any_due(now)) return std::nullopt;
+    const Key key = queue_.top().second;
+    queue_.pop();
+    timers_.erase(key);
+    return key;
   }
 
  private:

@@ -4,6 +4,7 @@
 
 #include <boost/asio/post.hpp>
 
+#include "api/relay/bridge.h"
 #include "api/relay/ends.h"
 
 namespace quorate::relay {
@@ -17,7 +18,7 @@ class FarEnd final : public http::Transport, private Tunnel::User {
   }
   ~FarEnd() override { tunnel_->close(); }
 
-  void belongs_to(http::Connection& connection) { connection_ = &connection; }
+  void on_leave(std::function<void()> call) { leave_ = std::move(call); }
 
   void start() override {}
   bool write(std::string_view data) override {
@@ -38,6 +39,7 @@ class FarEnd final : public http::Transport, private Tunnel::User {
   [[nodiscard]] bool secure() const override { return client_.secure; }
   [[nodiscard]] std::string subject() const override { return client_.subject; }
   [[nodiscard]] std::string_view certificate_name() const override { return client_.certificate_name; }
+  [[nodiscard]] NodeId relayed_by() const override { return client_.near; }
 
  private:
   void readable() override {
@@ -51,7 +53,7 @@ class FarEnd final : public http::Transport, private Tunnel::User {
     const auto keep = observer_.shared_from_this();
     observer_.lost();
   }
-  void leave() override { connection_->begin_shutdown(); }
+  void leave() override { leave_(); }
 
   template <class Step>
   void soon(Step step) {
@@ -62,7 +64,7 @@ class FarEnd final : public http::Transport, private Tunnel::User {
 
   boost::asio::io_context& io_;
   Observer& observer_;  // owns this
-  http::Connection* connection_ = nullptr;
+  std::function<void()> leave_;
   Open client_;
   std::shared_ptr<Tunnel> tunnel_;
   bool paused_ = false;
@@ -73,13 +75,22 @@ class FarEnd final : public http::Transport, private Tunnel::User {
 
 bool adopt_far_end(boost::asio::io_context& io, http::Listener& listener, const Open& open,
                    const std::shared_ptr<Tunnel>& tunnel) {
+  if (&listener.io() != &io) {
+    if (listener.seems_full()) return false;
+    bridge(io, listener, [&](http::Transport::Observer& observer, std::function<void()> leave) {
+      auto made = std::make_unique<FarEnd>(io, observer, open, tunnel);
+      made->on_leave(std::move(leave));
+      return made;
+    });
+    return true;
+  }
   FarEnd* end = nullptr;
   http::Connection* connection = listener.adopt([&](http::Transport::Observer& observer) {
     auto made = std::make_unique<FarEnd>(io, observer, open, tunnel);
     end = made.get();
     return made;
   });
-  if (connection != nullptr) end->belongs_to(*connection);
+  if (connection != nullptr) end->on_leave([connection] { connection->begin_shutdown(); });
   return connection != nullptr;
 }
 

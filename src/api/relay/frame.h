@@ -10,6 +10,7 @@
 #include <boost/describe.hpp>
 
 #include "core/bytes.h"
+#include "core/ids.h"
 
 namespace quorate::relay {
 
@@ -22,6 +23,7 @@ struct Open {  // near to far; the answer is Accepted or Close
   bool secure = false;
   std::string subject{};
   std::string certificate_name{};
+  NodeId near{};  // not on the wire: the far end knows who has sent it
 };
 struct Accepted {};
 struct Data {

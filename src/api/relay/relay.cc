@@ -81,7 +81,8 @@ class Relay::Switchboard {
     owner.send = [this, node](Bytes frame) { send_(node, std::move(frame)); };
     owner.ended = [&trunks, node] { trunks.erase(node); };
     if (&trunks == &far_) {
-      owner.admit = [this](const Open& open, const std::shared_ptr<Tunnel>& tunnel) {
+      owner.admit = [this, node](Open open, const std::shared_ptr<Tunnel>& tunnel) {
+        open.near = node;
         const auto offered = offers_.find(open.keyspace);
         if (offered == offers_.end()) return false;
         const auto [listener, demands] = offered->second;

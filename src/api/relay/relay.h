@@ -28,8 +28,8 @@ struct Timing {
   int patience = 15;                     // after so many, the tunnels end
 };
 
-// Both ends, one for each node. It and all its listeners run on `io`, on one thread. They may be destroyed in
-// any order.
+// Both ends, one for each node. It and the listeners of its near ends run on `io`, on one thread. Those that
+// are offered may run on others. They may be destroyed in any order.
 class Relay {
  public:
   // As net::Peers::send, and the caller flushes. Frames may be lost. It must not call the relay.

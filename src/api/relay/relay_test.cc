@@ -32,6 +32,41 @@ TEST_F(RelayTest, TheFarEndSpeaksHttpAndKnowsTheClientsAddress) {
   EXPECT_TRUE(client.got.ends_with("/big?3000000||" + std::string(3'000'000, 'x')));
 }
 
+TEST_F(RelayTest, CarriesBytesToAListenerOnAnotherReactor) {
+  far_io = &beside;
+  start();
+  const std::string text = numbers(3'000'000);
+  Client& client = connect(text);
+  ASSERT_TRUE(until([&] { return client.got.size() >= text.size(); }));
+  EXPECT_TRUE(client.got == text);
+  EXPECT_EQ(nodes[2].served.remote, "127.0.0.1:" + std::to_string(client.socket.local_endpoint().port()));
+  client.socket.close();
+  EXPECT_TRUE(all_gone());
+}
+
+TEST_F(RelayTest, LastWordsAndShutdownsCrossToAnotherReactor) {
+  far_io = &beside;
+  start();
+  Client& sent_away = talking();
+  nodes[2].served.last_words = numbers(1'000'000);
+  Client& answered = connect("question");
+  answered.socket.shutdown(http::Tcp::socket::shutdown_send);
+  ASSERT_TRUE(until([&] { return answered.ended; }));
+  EXPECT_TRUE(answered.got == nodes[2].served.last_words);
+  nodes[1].listener->shutdown([] {});
+  ASSERT_TRUE(until([&] { return sent_away.ended; }));
+  EXPECT_EQ(sent_away.got, "hellogo away");
+}
+
+TEST_F(RelayTest, AListenerOnAnotherReactorThatHasClosedEndsTheTunnel) {
+  far_io = &beside;
+  start();
+  nodes[2].listener->close();
+  Client& client = connect("hello");
+  EXPECT_TRUE(until([&] { return client.ended; }));
+  EXPECT_TRUE(all_gone());
+}
+
 TEST_F(RelayTest, TheFarEndKnowsTheClientsCertificate) {
   tls::testing::Authority authority{"test authority"};
   const auto server = authority.issue("server");

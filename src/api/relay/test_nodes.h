@@ -111,8 +111,8 @@ struct RelayTest : testing::Test {
   void start(const Timing& timing = patient, tls::Context* tls = nullptr) {
     for (std::uint64_t id = 1; id <= 3; ++id) {
       Node& node = nodes[id];
-      node.listener = std::make_unique<http::Listener>(io, node.handler, http::Limits{.tick = 2 * ms},
-                                                       id == 1 ? tls : nullptr);
+      node.listener = std::make_unique<http::Listener>(id == 1 ? io : *far_io, node.handler,
+                                                       http::Limits{.tick = 2 * ms}, id == 1 ? tls : nullptr);
       node.listener->speak([&node](http::Connection& c) { return std::make_unique<Parrot>(node.served, c); });
       restart(id, timing);
     }
@@ -147,7 +147,8 @@ struct RelayTest : testing::Test {
     const auto limit = http::Clock::now() + std::chrono::seconds(30);
     while (!met()) {
       io.restart();
-      io.run_one_for(ms);
+      beside.restart();
+      if (beside.poll() == 0) io.run_one_for(ms);
       if (http::Clock::now() > limit) return false;
     }
     return true;
@@ -182,6 +183,8 @@ struct RelayTest : testing::Test {
   }
 
   boost::asio::io_context io{1};
+  boost::asio::io_context beside{1};
+  boost::asio::io_context* far_io = &io;  // of the listeners at far ends
   std::function<bool(std::uint64_t from, std::uint64_t to, const Bytes& frame)> lose;
   std::vector<NodeId> holders{NodeId(2)};
   std::uint64_t incarnations = 0;

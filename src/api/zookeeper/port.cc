@@ -84,7 +84,7 @@ std::string Port::read_only_password(std::int64_t session) const {
 }
 
 znode::Attachment Port::draw_attachment() {
-  static std::random_device device;
+  thread_local std::random_device device;
   return (static_cast<std::uint64_t>(device()) << 32U) | device();
 }
 

@@ -4,6 +4,7 @@
 #include <cctype>
 #include <cstddef>
 #include <cstring>
+#include <mutex>
 #include <set>
 #include <utility>
 #include <vector>
@@ -107,15 +108,25 @@ int start_client_library() {
   return result;
 }
 
+// Cyrus has state for the whole process, and no lock of its own. Keyspaces run on several threads.
+std::mutex& library_lock() {
+  static std::mutex lock;
+  return lock;
+}
+
 // What both sides have in common.
 class CyrusExchange : public Exchange {
  public:
   CyrusExchange() = default;
-  ~CyrusExchange() override { sasl_dispose(&connection_); }
+  ~CyrusExchange() override {
+    const std::lock_guard lock(library_lock());
+    sasl_dispose(&connection_);
+  }
 
   Step step(std::string_view token) final {
     constexpr std::size_t longest_token = 4096;  // by the RFC
     if (token.size() > longest_token) return std::unexpected("a token of DIGEST-MD5 has at most 4096 bytes");
+    const std::lock_guard lock(library_lock());
     // As in Java, the first token says nothing.
     const int result = connection_ == nullptr ? start() : next(std::string(token));
     if (result == SASL_NOUSER) return std::unexpected("the JAAS file has no such user");
