@@ -32,7 +32,7 @@ bool waits_by_design(const http::Method& method) {
 }  // namespace
 
 void CallMetrics::handled(const http::Method& method, http::Code code, std::chrono::nanoseconds took) {
-  auto& m = methods_[method.number];
+  auto& m = of(method);
   ++m.handled[static_cast<std::size_t>(code)];
   const double seconds = std::chrono::duration<double>(took).count();
   std::size_t i = 0;
@@ -53,12 +53,14 @@ void CallMetrics::asked(std::string_view version, bool stream) {
 }
 
 void CallMetrics::write(std::string& out, const Router& router) const {
+  const PerMethod uncalled;
   const auto each = [&](auto&& f) {
     for (const auto& endpoint : router.endpoints()) {
+      const auto& counts = methods_[endpoint->method.number];
       const auto name = split(endpoint->method.path);
       f(fmt::format("grpc_service=\"{}\",grpc_method=\"{}\",grpc_type=\"{}\"", name.service, name.method,
                     type_of(endpoint->method)),
-        methods_[endpoint->method.number], endpoint->method);
+        counts ? *counts : uncalled, endpoint->method);
     }
   };
   auto to = std::back_inserter(out);

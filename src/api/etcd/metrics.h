@@ -5,6 +5,7 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -17,7 +18,7 @@ namespace quorate::api::etcd {
 class CallMetrics {
  public:
   void resize(std::size_t methods) { methods_.resize(methods); }
-  void started(const http::Method& method) { ++methods_[method.number].started; }
+  void started(const http::Method& method) { ++of(method).started; }
   void handled(const http::Method& method, http::Code code, std::chrono::nanoseconds took);
   // By clients of the version that they tell; those that tell none are "unknown".
   void asked(std::string_view version, bool stream);
@@ -37,7 +38,15 @@ class CallMetrics {
     std::array<std::uint64_t, 2> requests{};  // unary ones, streams
   };
   static constexpr std::size_t most_versions = 32;  // whatever more clients make up
-  std::vector<PerMethod> methods_;
+
+  [[nodiscard]] PerMethod& of(const http::Method& method) {
+    auto& its = methods_[method.number];
+    if (!its) its = std::make_unique<PerMethod>();
+    return *its;
+  }
+
+  std::vector<std::unique_ptr<PerMethod>>
+      methods_;  // null until one is called: a node has thousands of these
   std::vector<PerVersion> versions_;
 };
 

@@ -13,20 +13,18 @@ Upkeep::Upkeep(boost::asio::io_context& io, Backend& backend, Tasks tasks)
       tasks_(std::move(tasks)),
       publish_timer_(io),
       compact_timer_(io),
-      space_timer_(io),
       audit_timer_(io),
       audits_(io) {}
 
 void Upkeep::start() {
   publish();
-  after(space_timer_, 500ms, &Upkeep::check_space);
   if (tasks_.compaction.wanted()) after(compact_timer_, tasks_.compaction.interval(), &Upkeep::compact);
   if (tasks_.audit_period > Duration::zero()) after(audit_timer_, tasks_.audit_period, &Upkeep::audit);
 }
 
 void Upkeep::stop() {
   alive_.reset();
-  for (auto* timer : {&publish_timer_, &compact_timer_, &space_timer_, &audit_timer_}) timer->cancel();
+  for (auto* timer : {&publish_timer_, &compact_timer_, &audit_timer_}) timer->cancel();
 }
 
 void Upkeep::after(boost::asio::steady_timer& timer, Duration wait, void (Upkeep::*task)()) {
@@ -62,12 +60,6 @@ void Upkeep::compact() {
                      [](const replica::Outcome<Bytes>&) {});
   }
   after(compact_timer_, tasks_.compaction.interval(), &Upkeep::compact);
-}
-
-// The disk also fills while this node's clients are idle, by the writes that other members take.
-void Upkeep::check_space() {
-  tasks_.check_space();
-  after(space_timer_, 500ms, &Upkeep::check_space);
 }
 
 void Upkeep::audit() {

@@ -1,8 +1,6 @@
-// A member's background work: it publishes its addresses, compacts history, audits its state, and checks its
-// disk for space.
+// A member's background work: it publishes its addresses, compacts history, and audits its state.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 
@@ -21,7 +19,6 @@ class Upkeep {
     NodeInfo self;
     CompactionPlan compaction;
     Duration audit_period;  // zero: no audits
-    std::function<void()> check_space;
   };
 
   Upkeep(boost::asio::io_context& io, Backend& backend, Tasks tasks);
@@ -31,7 +28,6 @@ class Upkeep {
  private:
   void publish();
   void compact();
-  void check_space();
   void audit();
   void after(boost::asio::steady_timer& timer, Duration wait, void (Upkeep::*task)());
 
@@ -39,7 +35,6 @@ class Upkeep {
   Tasks tasks_;
   boost::asio::steady_timer publish_timer_;
   boost::asio::steady_timer compact_timer_;
-  boost::asio::steady_timer space_timer_;
   boost::asio::steady_timer audit_timer_;
   Aside audits_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>();

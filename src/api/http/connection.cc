@@ -4,6 +4,7 @@
 #include <spdlog/spdlog.h>
 
 #include "api/http/http2_stream.h"
+#include "api/http/share.h"
 
 namespace quorate::http {
 
@@ -21,7 +22,7 @@ Hub::Hub(boost::asio::io_context& reactor, Handler& the_handler, Limits the_limi
       handler(&the_handler),
       limits(the_limits),
       now(Clock::now()),
-      read_buffer(256U << 10U),
+      share(std::make_unique<Share>(reactor)),
       streams(std::make_unique<StreamPool>()) {}
 Hub::~Hub() = default;
 
@@ -57,8 +58,8 @@ Connection::Connection(Hub& hub, const MakeTransport& make_transport)
 Connection::Connection(Hub& hub, Tcp::socket socket, tls::Context* tls)
     : Connection(hub, [&](Transport::Observer& observer) {
         return tls != nullptr
-                   ? make_tls_transport(std::move(socket), observer, *tls, hub.read_buffer, hub.plain_too)
-                   : make_plain_transport(std::move(socket), observer, hub.read_buffer);
+                   ? make_tls_transport(std::move(socket), observer, *tls, hub.plain_too, hub.share.get())
+                   : make_plain_transport(std::move(socket), observer, hub.share.get());
       }) {}
 
 Connection::~Connection() { close(); }

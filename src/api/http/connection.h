@@ -32,7 +32,7 @@ struct Hub {
   Handler* handler;
   Limits limits;
   Clock::time_point now;  // of the last tick: precise enough for time-outs
-  ReadBuffer read_buffer;
+  std::unique_ptr<Share> share;
   std::string write_buffer;
   std::unique_ptr<StreamPool> streams;
   Speaker speaker;           // where another protocol than HTTP is spoken

@@ -24,6 +24,7 @@
 #include "api/http/allowance.h"
 #include "api/http/strikes.h"
 #include "core/bytes.h"
+#include "core/ids.h"
 
 namespace quorate::http {
 
@@ -144,7 +145,8 @@ class Exchange {
   void expect_reader() { reader_expected_ = true; }
   virtual void struck(const Limit&) {}  // tells the log that the client has met a limit
 
-  [[nodiscard]] bool secure() const { return secure_; }  // it came over TLS
+  [[nodiscard]] bool secure() const { return secure_; }            // it came over TLS
+  [[nodiscard]] NodeId relayed_by() const { return relayed_by_; }  // none: the client has dialled this node
   // Goes into the head of the response, whoever writes it; must live as long as the exchange.
   void add_fields(std::span<const Field> fields) { added_ = fields; }
 
@@ -182,6 +184,7 @@ class Exchange {
   std::size_t queued_ = 0;
   std::size_t high_water_ = 256U << 10U;
   Clock::time_point deadline_ = Clock::time_point::max();
+  NodeId relayed_by_;
   bool responded_ = false;
   bool finished_ = false;
   bool was_full_ = false;  // has_room() has been false

@@ -25,6 +25,7 @@ nghttp2_nv name_value(std::string_view name, std::string_view value, bool litera
 void Http2Stream::open(Http2Session& session, std::int32_t id) {
   session_ = &session;
   secure_ = session.connection_.secure();
+  relayed_by_ = session.connection_.transport().relayed_by();
   id_ = id;
   high_water_ = session.hub_.limits.stream_high_water;
   backlog_ = session.hub_.handler->backlog.get();

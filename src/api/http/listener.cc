@@ -2,6 +2,9 @@
 
 #include <netinet/tcp.h>
 #include <spdlog/spdlog.h>
+#include <unistd.h>
+
+#include "tls/aside.h"
 
 namespace quorate::http {
 
@@ -111,6 +114,27 @@ void Listener::adopt(Tcp::socket socket) {
   begin(std::make_shared<Connection>(hub_, std::move(socket), tls_));
 }
 
+void Listener::post(std::move_only_function<void(Listener&)> call) {
+  boost::asio::post(io(), [this, alive = std::weak_ptr<bool>(alive_), call = std::move(call)]() mutable {
+    if (!alive.expired()) call(*this);
+  });
+}
+
+void Listener::take_over(Tcp::socket socket) {
+  if (&tls::context_of(socket) == &io()) return adopt(std::move(socket));
+  boost::system::error_code error;
+  const Tcp protocol = socket.local_endpoint(error).protocol();
+  const int descriptor = error ? -1 : socket.release(error);
+  if (error) return;
+  Tcp::socket moved(io());
+  moved.assign(protocol, descriptor, error);
+  if (error) {
+    ::close(descriptor);
+    return;
+  }
+  post([moved = std::move(moved)](Listener& self) mutable { self.adopt(std::move(moved)); });
+}
+
 Connection* Listener::adopt(const Connection::MakeTransport& make_transport) {
   return admits() ? &begin(std::make_shared<Connection>(hub_, make_transport)) : nullptr;
 }
@@ -118,6 +142,7 @@ Connection* Listener::adopt(const Connection::MakeTransport& make_transport) {
 Connection& Listener::begin(std::shared_ptr<Connection> connection) {
   ++accepted_;
   Connection& begun = *connections_.emplace_back(std::move(connection));
+  count_ = connections_.size();
   begun.start();
   arm_tick();
   return begun;
@@ -144,6 +169,7 @@ void Listener::tick() {
     connections_[i].swap(connections_.back());
     connections_.pop_back();
   }
+  count_ = connections_.size();
   if (shut_down_ && (connections_.empty() || hub_.now >= shutdown_at_)) {
     auto done = std::exchange(shut_down_, nullptr);
     close();

@@ -1,6 +1,7 @@
 // The shared port: HTTP/2 (prior knowledge, or ALPN over TLS) and HTTP/1.1 on one address.
 #pragma once
 
+#include <atomic>
 #include <expected>
 #include <functional>
 #include <memory>
@@ -37,6 +38,12 @@ class Listener {
   void adopt(Tcp::socket socket);
   Connection* adopt(const Connection::MakeTransport& make_transport);
 
+  // These four are for any thread.
+  [[nodiscard]] boost::asio::io_context& io() const { return *hub_.io; }
+  void post(std::move_only_function<void(Listener&)> call);  // on `io`, unless the listener is gone by then
+  [[nodiscard]] bool seems_full() const { return count_ >= hub_.limits.max_connections; }
+  void take_over(Tcp::socket socket);  // as adopt(), from any io_context
+
   // Takes no new connections, lets open exchanges end (at most Limits::shutdown_grace), then calls `done`.
   void shutdown(std::function<void()> done);
   void close();  // at once
@@ -65,6 +72,7 @@ class Listener {
   bool ticking_ = false;
   bool closed_ = false;
   std::vector<std::shared_ptr<Connection>> connections_;
+  std::atomic<std::size_t> count_ = 0;  // of those
   std::function<void()> shut_down_;
   Clock::time_point shutdown_at_;
   std::uint64_t accepted_ = 0;

@@ -1,16 +1,25 @@
 #include <cerrno>
+#include <span>
 
 #include <sys/socket.h>
 
+#include "api/http/share.h"
 #include "api/http/transport.h"
 
 namespace quorate::http {
 namespace {
 
+// Not cleared: what no read has filled yet takes no memory.
+std::span<char> read_buffer() {
+  constexpr std::size_t size = 256U << 10U;
+  thread_local const auto memory = std::make_unique_for_overwrite<char[]>(size);
+  return {memory.get(), size};
+}
+
 class PlainTransport final : public Transport {
  public:
-  PlainTransport(Tcp::socket socket, Observer& observer, ReadBuffer& buffer)
-      : socket_(std::move(socket)), observer_(&observer), buffer_(&buffer) {}
+  PlainTransport(Tcp::socket socket, Observer& observer, Share* share)
+      : socket_(std::move(socket)), observer_(&observer), share_(share) {}
 
   void start() override { wait_readable(); }
 
@@ -51,21 +60,23 @@ class PlainTransport final : public Transport {
   void wait_readable() {
     if (!socket_.is_open()) return;
     waiting_ = true;
-    socket_.async_wait(Tcp::socket::wait_read,
-                       [this, keep = observer_->shared_from_this()](const auto& error) {
-                         waiting_ = false;
-                         if (!error) read();
-                       });
+    socket_.async_wait(
+        Tcp::socket::wait_read, [this, keep = observer_->shared_from_this()](const auto& error) mutable {
+          if (error || !socket_.is_open()) return;  // the share may be gone with the listener
+          share_ != nullptr ? share_->take([this, keep = std::move(keep)] { read(); }) : read();
+        });
   }
 
   void read() {
+    waiting_ = false;
+    const std::span<char> buffer = read_buffer();
     for (int i = 0; i < reads_per_turn && socket_.is_open() && !paused_; ++i) {
-      const ssize_t n = ::recv(socket_.native_handle(), buffer_->data(), buffer_->size(), MSG_DONTWAIT);
+      const ssize_t n = ::recv(socket_.native_handle(), buffer.data(), buffer.size(), MSG_DONTWAIT);
       if (n < 0 && errno == EINTR) continue;
       if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) break;
       if (n <= 0) return observer_->lost();
-      observer_->received({buffer_->data(), static_cast<std::size_t>(n)});
-      if (static_cast<std::size_t>(n) < buffer_->size()) break;
+      observer_->received({buffer.data(), static_cast<std::size_t>(n)});
+      if (static_cast<std::size_t>(n) < buffer.size()) break;
     }
     if (!paused_ && !waiting_) wait_readable();
   }
@@ -114,7 +125,7 @@ class PlainTransport final : public Transport {
 
   Tcp::socket socket_;
   Observer* observer_;
-  ReadBuffer* buffer_;
+  Share* share_;
   std::string pending_;
   std::size_t offset_ = 0;
   bool blocked_ = false;
@@ -137,8 +148,8 @@ std::string remote_of(const Tcp::socket& socket) {
 }
 
 std::unique_ptr<Transport> make_plain_transport(Tcp::socket socket, Transport::Observer& observer,
-                                                ReadBuffer& buffer) {
-  return std::make_unique<PlainTransport>(std::move(socket), observer, buffer);
+                                                Share* share) {
+  return std::make_unique<PlainTransport>(std::move(socket), observer, share);
 }
 
 }  // namespace quorate::http

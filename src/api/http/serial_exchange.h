@@ -56,6 +56,7 @@ class SerialExchange : public Exchange {
     high_water_ = hub.limits.stream_high_water;
     backlog_ = hub.handler->backlog.get();
     secure_ = connection.secure();
+    relayed_by_ = connection.transport().relayed_by();
   }
   ~SerialExchange() = default;
 

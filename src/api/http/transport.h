@@ -9,24 +9,14 @@
 
 #include <boost/asio/ip/tcp.hpp>
 
+#include "core/ids.h"
 #include "tls/context.h"
 
 namespace quorate::http {
 
 using Tcp = boost::asio::ip::tcp;
 
-// Not cleared: what no read has filled yet takes no memory.
-class ReadBuffer {
- public:
-  explicit ReadBuffer(std::size_t size)
-      : memory_(std::make_unique_for_overwrite<char[]>(size)), size_(size) {}
-  [[nodiscard]] char* data() { return memory_.get(); }
-  [[nodiscard]] std::size_t size() const { return size_; }
-
- private:
-  std::unique_ptr<char[]> memory_;
-  std::size_t size_;
-};
+class Share;
 
 class Transport {
  public:
@@ -60,14 +50,15 @@ class Transport {
   [[nodiscard]] virtual std::string subject() const { return {}; }
   // Whom the client's certificate names, where it was checked.
   [[nodiscard]] virtual std::string_view certificate_name() const { return {}; }
+  [[nodiscard]] virtual NodeId relayed_by() const { return {}; }  // the node that the client has dialled
 };
 
 std::unique_ptr<Transport> make_plain_transport(Tcp::socket socket, Transport::Observer& observer,
-                                                ReadBuffer& buffer);
+                                                Share* share = nullptr);
 // With `or_plain`, a client that does not begin with a handshake goes on in plain text.
 std::unique_ptr<Transport> make_tls_transport(Tcp::socket socket, Transport::Observer& observer,
-                                              tls::Context& context, ReadBuffer& buffer,
-                                              bool or_plain = false);
+                                              tls::Context& context, bool or_plain = false,
+                                              Share* share = nullptr);
 [[nodiscard]] std::string remote_of(const Tcp::socket& socket);
 // To agree on with clients over TLS (ALPN), the preferred one first.
 inline const std::vector<std::string> http_protocols = {"h2", "http/1.1"};
