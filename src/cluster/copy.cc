@@ -38,6 +38,7 @@ void Copy::heard(NodeId from, Version version) {
 std::optional<Version> Copy::persisted(Ticket upto) {
   if (!writing_ || upto < ticket_) return std::nullopt;
   const Version before = site_->atlas.version();
+  site_->node.lanes().gather();
   site_->atlas.take(*std::exchange(writing_, std::nullopt));
   asked_at_ = Instant::min();
   heard(ahead_, newest_);

@@ -24,6 +24,8 @@ node::KeyspaceConfig directory_config(const Config& config, const Head& head) {
   directory.replica.answer_timeout = std::clamp<Duration>(4 * head.heartbeat, 1s, 2s);
   directory.storage = config.storage;
   directory.sleeps = true;
+  directory.stays_home = true;
+  directory.counts = false;
   return directory;
 }
 

@@ -2,12 +2,14 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "cluster/atlas.h"
 #include "cluster/commands.h"
+#include "replica/operations.h"
 
 namespace quorate::cluster {
 
@@ -82,8 +84,23 @@ struct Load {
   std::vector<Serial> stopped{};  // replicas that have failed
 };
 
+// router.h
+struct Asked {
+  // A settled query is linearizable, and sees no command half done.
+  enum class Kind : std::uint8_t { command, query, lease_query, local_query, settled_query };
+  std::uint64_t id = 0;
+  Serial keyspace = 0;
+  Kind kind = Kind::command;
+  Bytes request{};
+};
+struct Told {
+  std::uint64_t id = 0;
+  std::optional<replica::Failure> failure{};
+  Bytes result{};
+};
+
 using Body = std::variant<Carried, Gossip, Aside, Since, Delta, Dismissed, Call, Called, Propose, Willing,
-                          Lull, Lulled, Inquire, Load>;
+                          Lull, Lulled, Inquire, Load, Asked, Told>;
 
 struct Envelope {
   std::uint64_t pool = 0;
@@ -105,6 +122,8 @@ BOOST_DESCRIBE_STRUCT(Lulled, (), (from, to, asleep))
 BOOST_DESCRIBE_STRUCT(Inquire, (), (id))
 BOOST_DESCRIBE_STRUCT(Led, (), (serial, generation, epoch, applied, asleep))
 BOOST_DESCRIBE_STRUCT(Load, (), (id, requests_a_second, awake, led, stopped))
+BOOST_DESCRIBE_STRUCT(Asked, (), (id, keyspace, kind, request))
+BOOST_DESCRIBE_STRUCT(Told, (), (id, failure, result))
 BOOST_DESCRIBE_STRUCT(Envelope, (), (pool, version, body))
 
 }  // namespace quorate::cluster

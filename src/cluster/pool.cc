@@ -49,6 +49,7 @@ void Pool::close() {
   for (auto& [deadline, done] : std::exchange(until_files_, {})) done(stops);
   calls_.close();
   survey_.finish();
+  router_.close();
 }
 
 // Requests.
@@ -56,9 +57,12 @@ void Pool::close() {
 void Pool::refresh(Done done) {
   if (closed_) return done(std::unexpected(Refusal{false, "this node stops"}));
   if (!founded()) {
-    return founding_.ask([this, done = std::move(done)](std::expected<void, Refusal> outcome) mutable {
+    Done again = [this, done = std::move(done)](std::expected<void, Refusal> outcome) mutable {
       outcome ? refresh(std::move(done)) : done(std::move(outcome));
-    });
+    };
+    if (!site_.config.seed) return founding_.ask(std::move(again));
+    until_files_.emplace_back(site_.now() + Calls::time_out, std::move(again));  // the seed is being written
+    return;
   }
   // A token that is no change still goes through the directory's log, and its answer names the version.
   calls_.call_again(SetToken{}, [this, done = std::move(done)](std::expected<void, Refusal> outcome) mutable {
@@ -74,6 +78,11 @@ void Pool::change(Change change, Done done) {
     create->avoid.assign(health.unsure.begin(), health.unsure.end());
   if (auto* admit = std::get_if<Admit>(&change)) admit->dead.assign(health.dead.begin(), health.dead.end());
   calls_.call(std::move(change), std::move(done));
+}
+
+void Pool::route(Router::Route route, Router::Routed done) {
+  closed_ ? done(std::unexpected(replica::Failure::stopping), {})
+          : router_.route(std::move(route), std::move(done));
 }
 
 // The founders have told who they are, too.
@@ -127,7 +136,9 @@ void Pool::receive(NodeId from, const Bytes& frame) {
            [&](const Propose&) { site_.send(from, atlas().since(0)); }, [](const Willing&) {},
            [&](const Lull& lull) { sleep_.on(lull); }, [&](const Lulled& lulled) { sleep_.on(lulled); },
            [&](const Inquire& inquire) { survey_.on(from, inquire); },
-           [&](Load& load) { survey_.on(from, std::move(load)); }});
+           [&](Load& load) { survey_.on(from, std::move(load)); },
+           [&](Asked& ask) { router_.on(from, std::move(ask)); },
+           [&](Told& told) { router_.on(from, std::move(told)); }});
 }
 
 // Only a member of this node's keyspaces can bring it into a pool.
@@ -231,6 +242,7 @@ void Pool::timer(TimerId id) {
     case Timer::steward: return steward_.timer();
     case Timer::lull: return sleep_.timer();
     case Timer::survey: return survey_.finish();
+    case Timer::router: return router_.timer();
     case Timer::first_of_pulse: return;
   }
 }
@@ -274,6 +286,7 @@ void Pool::changed(node::Keyspace& keyspace) {
 void Pool::link_lost(NodeId node) {
   if (closed_) return;
   sleep_.doubt(node);
+  router_.link_lost(node);
   if (site_.listener != nullptr) site_.listener->link_lost(node);
 }
 

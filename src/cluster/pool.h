@@ -15,6 +15,7 @@
 #include "cluster/hosting.h"
 #include "cluster/planner.h"
 #include "cluster/pulse.h"
+#include "cluster/router.h"
 #include "cluster/site.h"
 #include "cluster/sleep.h"
 #include "cluster/steward.h"
@@ -35,9 +36,8 @@ class Pool final : public node::Group, private node::Seating {
   [[nodiscard]] bool founded() const { return site_.atlas.version() != 0; }
   [[nodiscard]] const Atlas& atlas() const { return site_.atlas; }  // may lag behind the directory
   [[nodiscard]] const Pulse& pulse() const { return pulse_; }
-  [[nodiscard]] node::Keyspace* replica(Serial serial) const {
-    return site_.replica(serial);
-  }  // here, or null
+  // The one here, or null.
+  [[nodiscard]] node::Keyspace* replica(Serial serial) const { return site_.replica(serial); }
 
   // Each `done` is called once. None of these may be called from within a keyspace.
   // The pool is there, with the keyspaces of this node's file, and the atlas shows every change that was done
@@ -45,9 +45,9 @@ class Pool final : public node::Group, private node::Seating {
   void refresh(Done done);
   void change(Change change, Done done);  // the atlas shows it when it is done
   void survey(Survey::Surveyed done) { survey_.ask(std::move(done)); }
-  void tell(NodeId to, Bytes message) {
-    site_.send(to, Aside{std::move(message)});
-  }  // for the listener there
+  void route(Router::Route route, Router::Routed done);
+  // For the listener there.
+  void tell(NodeId to, Bytes message) { site_.send(to, Aside{std::move(message)}); }
 
   // For the node.
   void start() override;
@@ -87,6 +87,7 @@ class Pool final : public node::Group, private node::Seating {
   Planner planner_{site_, calls_, pulse_};
   Sleep sleep_{site_, pulse_};
   Survey survey_{site_, pulse_, hosting_};
+  Router router_{site_, pulse_};
   std::vector<std::pair<Instant, Done>> until_files_;  // with their deadlines
   std::set<NodeId> of_other_pools_;
   Version settled_ = 0;

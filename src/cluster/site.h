@@ -13,7 +13,17 @@
 
 namespace quorate::cluster {
 
-enum class Timer : std::uint8_t { tend = 1, settle, calls, founding, steward, lull, survey, first_of_pulse };
+enum class Timer : std::uint8_t {
+  tend = 1,
+  settle,
+  calls,
+  founding,
+  steward,
+  lull,
+  survey,
+  router,
+  first_of_pulse
+};
 
 struct Site {
   [[nodiscard]] NodeId self() const { return config.self; }

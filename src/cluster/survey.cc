@@ -58,4 +58,17 @@ void Survey::tend() {
   counted_at_ = site_->now();
 }
 
+// A leader that sleeps may not know that it was replaced.
+Leaders leaders_in(const Survey::Loads& loads) {
+  Leaders leaders;
+  for (const auto& [node, load] : loads) {
+    for (const Led& led : load.led) {
+      auto& [by, known] = leaders[led.serial];
+      if (by.none() || std::pair(led.generation, led.epoch) > std::pair(known.generation, known.epoch))
+        by = node, known = led;
+    }
+  }
+  return leaders;
+}
+
 }  // namespace quorate::cluster

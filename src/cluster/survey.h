@@ -44,4 +44,7 @@ class Survey {
   std::uint64_t rate_ = 0;
 };
 
+using Leaders = std::map<Serial, std::pair<NodeId, Led>>;
+[[nodiscard]] Leaders leaders_in(const Survey::Loads& loads);
+
 }  // namespace quorate::cluster
