@@ -8,7 +8,7 @@ set(QUORATE_INSTALL_INCLUDE ${CMAKE_INSTALL_INCLUDEDIR}/quorate)
 set(QUORATE_INSTALL_PACKAGE ${CMAKE_INSTALL_LIBDIR}/cmake/quorate)
 
 add_library(quorate_interface INTERFACE)
-target_link_libraries(quorate_interface INTERFACE quorate_node quorate_runtime quorate_registry)
+target_link_libraries(quorate_interface INTERFACE quorate_node quorate_pool quorate_runtime quorate_registry)
 set_target_properties(quorate_interface PROPERTIES EXPORT_NAME quorate)
 add_library(quorate::quorate ALIAS quorate_interface)
 set_target_properties(quorate_simulator PROPERTIES EXPORT_NAME simulator)
@@ -77,7 +77,7 @@ foreach(folder core quorum storage tls models crypto proof agreement commit goss
           FILES_MATCHING PATTERN "*.h" PATTERN "test_*.h" EXCLUDE PATTERN "explored*.h" EXCLUDE
           REGEX "/(etcd|znode|bolt|replog/testing|liar[a-z_]*\\.h)$" EXCLUDE)
 endforeach()
-install(FILES src/quorate/node.h src/quorate/simulate.h src/quorate/state_machine.h
+install(FILES src/quorate/node.h src/quorate/pool.h src/quorate/simulate.h src/quorate/state_machine.h
         DESTINATION ${QUORATE_INSTALL_INCLUDE} COMPONENT library)
 
 configure_package_config_file(cmake/quorateConfig.cmake.in ${CMAKE_CURRENT_BINARY_DIR}/quorateConfig.cmake

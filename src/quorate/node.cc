@@ -1,56 +1,19 @@
 #include "quorate/node.h"
 
 #include <algorithm>
-#include <mutex>
-#include <thread>
 
-#include <spdlog/spdlog.h>
+#include <fmt/format.h>
 
 #include "core/codec.h"
 #include "quorate/detail/config.h"
 #include "quorate/detail/exception.h"
+#include "quorate/detail/host.h"
 
 namespace quorate {
-namespace embedding {
-
-inline Error::Code code_of(replica::Failure failure) {
-  switch (failure) {
-    case replica::Failure::invalid: return Error::Code::invalid;
-    case replica::Failure::timed_out: return Error::Code::timed_out;
-    case replica::Failure::stopping: return Error::Code::stopped;
-    default: return Error::Code::unavailable;
-  }
-}
-
-// A promise that is always kept: a node that stops drops its queue, and those requests end as `stopped`.
-template <class T>
-class Reply {
- public:
-  Reply() = default;
-  Reply(Reply&&) noexcept = default;
-  ~Reply() {
-    if (promise_) fail(replica::Failure::stopping);
-  }
-
-  [[nodiscard]] std::future<Result<T>> future() { return promise_->get_future(); }
-  void set(Result<T> result) { std::exchange(promise_, nullptr)->set_value(std::move(result)); }
-  void fail(replica::Failure failure) {
-    set(std::unexpected(Error{code_of(failure), replica::to_string(failure)}));
-  }
-
- private:
-  std::unique_ptr<std::promise<Result<T>>> promise_ = std::make_unique<std::promise<Result<T>>>();
-};
-
-}  // namespace embedding
-
 namespace {
 
+using embedding::invalid;
 using embedding::Reply;
-
-std::unexpected<Error> invalid(std::string message) {
-  return std::unexpected(Error{Error::Code::invalid, std::move(message)});
-}
 
 replica::Done completing(Reply<void> reply) {
   return [reply = std::move(reply)](const replica::Outcome<Bytes>& outcome) mutable {
@@ -90,49 +53,30 @@ replica::ReadDone answering(runtime::Keyspace& keyspace, std::string query, Repl
 
 }  // namespace
 
-// The runtime's node and the thread that turns it.
 class Node::Running {
  public:
   using Edit = std::function<Result<>(const runtime::Keyspace&, std::vector<Member>&)>;
-
-  ~Running() { stop(); }
 
   Result<> start(const std::string& path, runtime::NodeConfig config) {
     const std::string name = config.keyspaces.front().name;
     tls_ = config.links.dial_tls != nullptr;
     auto directory = runtime::DataDirectory::open(path);
     if (!directory) return invalid(directory.error());
-    auto node = runtime::Node::open(*context_, std::move(*directory), std::move(config));
-    if (!node) return invalid(node.error());
-    node_ = std::move(*node);
-    keyspace_ = node_->keyspace(name);
-    thread_ = std::thread([this] { run(); });
+    const auto node = host_.open(std::move(*directory), std::move(config));
+    if (!node) return std::unexpected(node.error());
+    keyspace_ = (*node)->keyspace(name);
+    host_.start();
     return {};
   }
 
-  void stop() {
-    if (const std::lock_guard lock(mutex_); node_) node_->stop();
-    if (current_ == this) return;
-    const std::lock_guard lock(joining_);
-    if (thread_.joinable()) thread_.join();
-  }
+  void stop() { host_.stop(); }
 
   // Runs `work(keyspace, reply)` on the node's thread.
   template <class T, class Work>
   std::future<Result<T>> submit(Work work) {
-    Reply<T> reply;
-    auto future = reply.future();
-    const std::lock_guard lock(mutex_);
-    if (current_ == this) {
-      reply.set(invalid("a state machine must not call its own node"));
-    } else if (!node_) {
-      reply.set(std::unexpected(Error{Error::Code::stopped, "the node has stopped: " + reason_}));
-    } else {
-      node_->post([this, work = std::move(work), reply = std::move(reply)]() mutable {
-        work(*keyspace_, std::move(reply));
-      });
-    }
-    return future;
+    return host_.submit<T>([keyspace = keyspace_, work = std::move(work)](Reply<T> reply) mutable {
+      work(*keyspace, std::move(reply));
+    });
   }
 
   // The read comes first, so that `edit` sees the changes that were made at other nodes.
@@ -153,33 +97,9 @@ class Node::Running {
   [[nodiscard]] bool tls() const { return tls_; }
 
  private:
-  void run() {
-    current_ = this;
-    std::string reason = "stop() was called";
-    try {
-      if (const auto ended = node_->run(); !ended) reason = ended.error();
-    } catch (...) {
-      reason = "exception: " + embedding::exception_text();
-      spdlog::critical("this node stops: {}", reason);
-    }
-    std::unique_lock lock(mutex_);
-    reason_ = std::move(reason);
-    auto node = std::move(node_);
-    lock.unlock();
-    node.reset();
-    context_.reset();  // drops the requests that are still queued
-  }
-
-  static inline thread_local const Running* current_ = nullptr;  // the node that this thread turns
-
-  std::optional<boost::asio::io_context> context_{std::in_place, 1};
-  std::mutex mutex_;  // guards node_ and reason_
-  std::unique_ptr<runtime::Node> node_;
-  std::string reason_;
   runtime::Keyspace* keyspace_ = nullptr;
   bool tls_ = false;
-  std::mutex joining_;
-  std::thread thread_;
+  embedding::Host host_;
 };
 
 Node::Node(std::unique_ptr<Running> running) : running_(std::move(running)) {}
@@ -203,11 +123,10 @@ Result<Node> Node::open(const NodeOptions& options, MakeStateMachine make) {
 void Node::stop() { running_->stop(); }
 
 std::future<Result<std::string>> Node::propose_async(std::string command) {
-  auto work = [bytes = Bytes::adopt(std::move(command))](runtime::Keyspace& keyspace,
-                                                         Reply<std::string> reply) {
-    if (bytes.size() > max_command_bytes)
-      return reply.set(
-          invalid(fmt::format("the command has {} bytes; the limit is {}", bytes.size(), max_command_bytes)));
+  const auto error = embedding::too_large(command);
+  auto work = [error, bytes = Bytes::adopt(std::move(command))](runtime::Keyspace& keyspace,
+                                                                Reply<std::string> reply) {
+    if (error) return reply.set(std::unexpected(*error));
     auto done = [reply = std::move(reply)](const replica::Outcome<Bytes>& result) mutable {
       result ? reply.set(result->str()) : reply.fail(result.error());
     };

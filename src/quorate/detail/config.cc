@@ -78,13 +78,7 @@ std::expected<NodeInfo, std::string> member_at(std::uint64_t id, const std::stri
   return NodeInfo{std::to_string(id), {net::to_url(*parsed)}, {}};
 }
 
-std::expected<runtime::NodeConfig, std::string> config_of(const NodeOptions& options, MakeStateMachine make) {
-  if (!make) return std::unexpected("the function that makes the state machine is empty");
-  const auto protocol = registry::find(options.protocol);
-  if (!protocol) return std::unexpected(protocol.error());
-  if ((*protocol)->faults == FaultModel::byzantine && options.join)
-    return std::unexpected("join needs a protocol for crashes; with " + options.protocol +
-                           " the members are fixed");
+std::expected<runtime::NodeConfig, std::string> without_keyspaces(const NodeOptions& options) {
   runtime::NodeConfig config;
   Checked checked = check(options);
   if (checked) checked = set_addresses(options, config);
@@ -92,7 +86,19 @@ std::expected<runtime::NodeConfig, std::string> config_of(const NodeOptions& opt
   if (!checked) return std::unexpected(checked.error());
   config.identity.node = NodeId(options.id);
   config.identity.cluster = ClusterId(options.cluster);
-  auto& keyspace = config.keyspaces.emplace_back();
+  return config;
+}
+
+std::expected<runtime::NodeConfig, std::string> config_of(const NodeOptions& options, MakeStateMachine make) {
+  if (!make) return std::unexpected("the function that makes the state machine is empty");
+  const auto protocol = registry::find(options.protocol);
+  if (!protocol) return std::unexpected(protocol.error());
+  if ((*protocol)->faults == FaultModel::byzantine && options.join)
+    return std::unexpected("join needs a protocol for crashes; with " + options.protocol +
+                           " the members are fixed");
+  auto config = without_keyspaces(options);
+  if (!config) return config;
+  auto& keyspace = config->keyspaces.emplace_back();
   keyspace.name = options.keyspace;
   keyspace.runs = **protocol;
   keyspace.model = std::move(make);

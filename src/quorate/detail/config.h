@@ -11,6 +11,7 @@ namespace quorate::embedding {
 
 [[nodiscard]] std::expected<NodeInfo, std::string> member_at(std::uint64_t id, const std::string& address,
                                                              bool tls);
+[[nodiscard]] std::expected<runtime::NodeConfig, std::string> without_keyspaces(const NodeOptions& options);
 [[nodiscard]] std::expected<runtime::NodeConfig, std::string> config_of(const NodeOptions& options,
                                                                         MakeStateMachine make);
 

@@ -3,18 +3,27 @@
 #pragma once
 
 #include <map>
+#include <memory>
+#include <set>
 #include <string>
 
 #include "cluster/admission.h"
 #include "cluster/pool.h"
 #include "runtime/node.h"
-#include "server/config/config.h"
 
-namespace quorate::server {
+namespace quorate::joining {
+
+[[nodiscard]] std::string new_token();
+
+struct Terms {
+  std::string cluster_name{};
+  bool certificate_suffices = false;  // whoever reaches the port at all has shown one of the cluster's CA
+  std::string token_source{};         // tells an applicant where to get one
+};
 
 class Porter {
  public:
-  Porter(runtime::Node& node, cluster::Pool& pool, const Config& config);
+  Porter(runtime::Node& node, cluster::Pool& pool, Terms terms);
   ~Porter() { node_.links().answer_with(nullptr); }
   Porter(const Porter&) = delete;
   Porter& operator=(const Porter&) = delete;
@@ -22,13 +31,13 @@ class Porter {
  private:
   [[nodiscard]] std::string answer(const std::string& question);
   [[nodiscard]] cluster::Verdict judge(const cluster::Machine& applicant);
-  [[nodiscard]] bool demands_certificates() const;
 
   runtime::Node& node_;
   cluster::Pool& pool_;
-  const Config& config_;
+  Terms terms_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();  // the pool answers its calls when it closes
   std::set<NodeId> under_way_;
   std::map<NodeId, std::string> refusals_;  // until the applicant has heard them
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::joining
