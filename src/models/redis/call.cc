@@ -50,6 +50,15 @@ std::optional<std::string_view> Call::pattern(std::size_t at) {
   return refuse(reply, "ERR a pattern may have at most 1024 bytes");
 }
 
+// A page is matched at a stretch, and a pattern may cost its length for each byte of a name.
+void Call::keep_matching(std::vector<Item>& page, std::string_view pattern) {
+  constexpr std::int64_t most_steps = 32'000'000;
+  std::int64_t steps = most_steps;
+  std::erase_if(page, [&](const Item& item) { return !matches(pattern, item.name, steps); });
+  store.pace.spend(static_cast<std::size_t>(most_steps - steps) / 256);
+  too_costly = too_costly || steps < 0;
+}
+
 std::optional<Scan> Call::scan_options(std::size_t from) {
   Scan scan;
   for (std::size_t i = from; i < words.size(); i += 2) {

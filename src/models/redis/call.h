@@ -41,6 +41,7 @@ struct Call {
   std::uint8_t database = 0;
   std::string_view name = {};  // in lower case
   Words words = {};
+  bool too_costly = false;  // its pattern; what was written is then replaced with an error
 
   bool fail(std::string_view error) {  // false
     reply.error(error);
@@ -57,6 +58,7 @@ struct Call {
   [[nodiscard]] std::optional<std::uint64_t> cursor(std::size_t at);
   [[nodiscard]] std::optional<std::string_view> pattern(std::size_t at);
   [[nodiscard]] std::optional<Scan> scan_options(std::size_t from);
+  void keep_matching(std::vector<Item>& page, std::string_view pattern);
 
   [[nodiscard]] std::optional<Deadline> deadline(std::int64_t amount, bool seconds, bool absolute);
   void end_at(Key& key, const Deadline& end);  // saves the key, or removes it

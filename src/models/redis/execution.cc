@@ -9,6 +9,8 @@ namespace quorate::models::redis {
 namespace {
 
 constexpr std::size_t replies_of_a_batch = 1U << 20U;  // beyond so many bytes no request is begun
+constexpr std::size_t writes_of_a_batch = 16U << 20U;  // likewise
+constexpr std::size_t writes_of_a_transaction = 128U << 20U;
 constexpr std::string_view out_of_space =
     "OOM command not allowed when used memory > 'maxmemory'. The keyspace's quota is reached, or a disk is "
     "nearly full";
@@ -52,6 +54,10 @@ bool Execution::execute_at_once(const Spec& spec) {
 }
 
 void Execution::bound_reply(const Spec& spec, std::size_t begins) {
+  if (std::exchange(call_.too_costly, false)) {
+    reply_.text.resize(begins);
+    return reply_.error("ERR the pattern takes too long on these names. Use a shorter one");
+  }
   if (!call_.too_large()) return;
   const bool wrote = spec.has(flag::writes);
   if (wrote && reply_.text.size() - begins < reply_too_large.size()) return;
@@ -62,7 +68,7 @@ void Execution::bound_reply(const Spec& spec, std::size_t begins) {
 
 Stepwise<bool> Execution::run() {
   for (const Request& request : batch_.requests) {
-    if (reply_.text.size() >= replies_of_a_batch) break;
+    if (reply_.text.size() >= replies_of_a_batch || store_.put_bytes >= writes_of_a_batch) break;
     if (!ends_.empty()) co_await Pause(store_.pace);
     reply_.resp3 = request.resp3;
     call_.reply_begins = reply_.text.size();
@@ -108,9 +114,14 @@ Stepwise<bool> Execution::transact(const Request& request) {
     co_await Pause(store_.pace);
   }
   reply_.array(commands.size());
+  const std::size_t put_before = store_.put_bytes;
   for (const std::string_view command : commands) {
     const std::size_t begins = reply_.text.size();
-    if (const Spec* spec = prepare(command)) {
+    const Spec* spec = prepare(command);
+    if (spec != nullptr && spec->has(flag::writes) &&
+        store_.put_bytes - put_before >= writes_of_a_transaction) {
+      reply_.error("ERR the transaction has written 128 MiB, and writes no more");
+    } else if (spec != nullptr) {
       if (!execute_at_once(*spec)) co_await spec->handler.in_steps(call_);
       bound_reply(*spec, begins);
     }

@@ -134,7 +134,7 @@ void scan_members(Call& call) {
   const auto options = members->size() == 0 ? Scan() : call.scan_options(3);
   if (!options) return;
   Page page = members->page(*cursor, options->count);
-  std::erase_if(page.items, [&options](const Item& item) { return !matches(options->pattern, item.name); });
+  call.keep_matching(page.items, options->pattern);
   const bool values = call.name == "hscan";
   call.reply.array(2);
   call.reply.bulk(std::to_string(page.next));

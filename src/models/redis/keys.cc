@@ -20,8 +20,9 @@ Key key_in(Call& call, Item& item) {
 std::uint64_t tell_keys(Call& call, std::uint64_t cursor, const Scan& scan, std::size_t& told) {
   if (database_of(call).keys == 0) return 0;
   Page page = call.store.page(table::keys, database_of(call).id, cursor, scan.count);
+  call.keep_matching(page.items, scan.pattern);
+  if (call.too_costly) return 0;
   for (Item& item : page.items) {
-    if (!matches(scan.pattern, item.name)) continue;
     const Key key = key_in(call, item);
     if (!key.exists || (scan.type && !is(*scan.type, type_name(key)))) continue;
     call.reply.bulk(item.name);

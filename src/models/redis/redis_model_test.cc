@@ -52,6 +52,14 @@ TEST(RedisModel, ATimeToLiveStartsAtTheSecondTickAndEndsInLogTime) {
   EXPECT_FALSE(redis.tick(1s));
 }
 
+TEST(RedisModel, ACostlyPatternIsRefused) {
+  TestModel redis;
+  redis.say({"set", std::string(100'000, 'a'), "v"});
+  EXPECT_THAT(redis.ask({"keys", "*" + std::string(1000, 'a') + "b"}),
+              StartsWith("-ERR the pattern takes too long"));
+  EXPECT_EQ(redis.ask({"keys", "*aab"}), "*0\r\n");
+}
+
 TEST(RedisModel, KeysThatEndTogetherAreGoneAtOnceAndErasedBitByBit) {
   TestModel redis;
   for (int i = 0; i < 3000; ++i) redis.say({"set", std::to_string(i), "v", "px", "10"});

@@ -208,6 +208,7 @@ void Store::put(storage::Table table, std::string_view row, std::optional<std::s
   if (before) account(table, row, *before, false);
   account(table, row, value.view(), true);
   ++state.written;
+  put_bytes += row.size() + value.size();
   txn_->put(table, row, std::move(value));
 }
 

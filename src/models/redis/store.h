@@ -103,6 +103,7 @@ class Store {
 
   State& state;
   Pace& pace;
+  std::size_t put_bytes = 0;  // they stay in memory until the batch is through
 
  private:
   void write(Key& key);

@@ -95,11 +95,18 @@ std::optional<std::int64_t> integer_of(std::string_view word) {
   return value;
 }
 
-// Only the last star is ever tried again, so no pattern takes exponential time.
 bool matches(std::string_view pattern, std::string_view text) {
+  std::int64_t steps = INT64_MAX;
+  return matches(pattern, text, steps);
+}
+
+// Only the last star is ever tried again, so no pattern takes exponential time.
+bool matches(std::string_view pattern, std::string_view text, std::int64_t& steps) {
   std::optional<std::string_view> behind_star;
   std::string_view tried;  // the text that was matched against `behind_star` last
   while (!text.empty()) {
+    steps -= pattern.starts_with('[') ? std::ssize(pattern) : 1;
+    if (steps < 0) return false;
     if (pattern.starts_with('*')) {
       pattern.remove_prefix(1);
       if (pattern.empty()) return true;

@@ -30,5 +30,7 @@ void unpack(std::string_view packed, std::vector<std::string_view>& words);
 inline constexpr std::size_t longest_pattern = 1024;  // a match may cost the product of both lengths
 // Redis's globs: * ? [abc] [^a-c] \x
 [[nodiscard]] bool matches(std::string_view pattern, std::string_view text);
+// The same within so many steps, which it counts down. False also when they are used up.
+[[nodiscard]] bool matches(std::string_view pattern, std::string_view text, std::int64_t& steps);
 
 }  // namespace quorate::models::redis
