@@ -9,7 +9,6 @@ namespace quorate::api::ethereum {
 namespace {
 
 constexpr std::size_t most_in_batch = 1000;
-constexpr const char* port_is_full = "this node holds too many requests and answers; try again";
 
 const boost::json::value* member_of(const boost::json::value& request, const char* name) {
   return request.is_object() ? request.get_object().if_contains(name) : nullptr;
@@ -37,8 +36,11 @@ void Batch::begin(Ledger& ledger, Turns& turns, std::weak_ptr<Asker> asker, std:
     asker.lock()->answer(response("null", failure(code, why)), {});
   };
   const auto batch = std::make_shared<Batch>(ledger, turns, asker);
-  if (!batch->backlog_->takes(text.size())) return refuse(Error::over_limit, port_is_full);
-  batch->hold(text.size());
+  // Parsed, each value takes more room than its text.
+  const auto values = std::ranges::count_if(text, [](char c) { return c == ',' || c == '[' || c == ':'; });
+  const std::size_t bytes = text.size() + 32 * static_cast<std::size_t>(values);
+  if (!batch->backlog_->takes(bytes)) return refuse(Error::over_limit, port_is_full);
+  batch->hold(bytes);
   if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
   boost::json::error_code error;
   batch->message_ = boost::json::parse(text, error);

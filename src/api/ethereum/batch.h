@@ -25,6 +25,8 @@ class Asker {
   virtual void answer(std::string text, const std::vector<std::string>& subscriptions) = 0;
 };
 
+inline constexpr const char* port_is_full = "this node holds too many requests and answers; try again";
+
 class Batch : public std::enable_shared_from_this<Batch> {
  public:
   // The work ends when the asker is gone. The ledger and the turns must outlive the asker.

@@ -1,6 +1,7 @@
 #include "api/ethereum/conversation.h"
 
 #include <algorithm>
+#include <tuple>
 
 namespace quorate::api::ethereum {
 namespace {
@@ -25,7 +26,11 @@ class Conversation::Ear final : public http::Receiver {
     conversation_->listen_if_able();
     conversation_->tell_news();
   }
+  void deadline() override {
+    if (const auto held = conversation_) held->overdue();
+  }
   void closed() override {
+    std::ignore = conversation_->give_up_message();
     conversation_->exchange_ = nullptr;
     if (conversation_->socket_) conversation_->port_.sockets_.erase(conversation_.get());
     conversation_.reset();
@@ -41,7 +46,7 @@ Conversation::Conversation(Port& port, http::Exchange& exchange)
 void Conversation::begin(Port& port, http::Exchange& exchange) {
   const auto made = std::make_shared<Conversation>(port, exchange);
   exchange.accept(new Ear(made));
-  if (!made->socket_) return;
+  if (!made->socket_) return exchange.set_deadline(http::Clock::now() + 60s);  // for its body
   port.sockets_.insert(made.get());
   exchange.respond(200, {});
 }
@@ -49,16 +54,36 @@ void Conversation::begin(Port& port, http::Exchange& exchange) {
 // A WebSocket's session ends each message with a chunk of its own, a line's end.
 void Conversation::hear(std::string_view chunk) {
   if (socket_ && chunk == "\n") return take_message();
-  if (message_.size() <= most_message_bytes) message_ += chunk;
+  if (message_.size() + chunk.size() > most_message_bytes) refusal_ = "a request has at most 4 MiB";
+  const bool fits = message_.size() + chunk.size() <= http::Backlog::tiny || !port_.backlog->full();
+  if (refusal_.empty() && !fits) refusal_ = port_is_full;
+  if (!refusal_.empty()) {
+    std::ignore = give_up_message();
+    return;
+  }
+  message_ += chunk;
+  port_.backlog->bytes += chunk.size();
+}
+
+std::string Conversation::give_up_message() {
+  port_.backlog->bytes -= message_.size();
+  return std::exchange(message_, {});
+}
+
+void Conversation::overdue() {
+  refusal_ = "the request did not arrive within a minute";
+  take_message();
 }
 
 void Conversation::take_message() {
-  const std::string message = std::exchange(message_, {});
+  if (exchange_ == nullptr || exchange_->finished()) return;
+  exchange_->clear_deadline();
+  const std::string message = give_up_message();
   ++port_.messages_;
   ++unanswered_;
   listen_if_able();
-  if (message.size() > most_message_bytes)
-    return answer(response("null", failure(Error::over_limit, "a request has at most 4 MiB")), {});
+  if (const std::string_view why = std::exchange(refusal_, {}); !why.empty())
+    return answer(response("null", failure(Error::over_limit, std::string(why))), {});
   Batch::begin(port_.ledger_, port_.turns_, weak_from_this(), message);
 }
 

@@ -31,13 +31,16 @@ class Conversation final : public Asker, public std::enable_shared_from_this<Con
 
   void hear(std::string_view chunk);
   void take_message();
+  [[nodiscard]] std::string give_up_message();
+  void overdue();
   void listen_if_able();
   Stepwise<bool> notify();
 
   Port& port_;
   http::Exchange* exchange_;  // null once it is closed
   const bool socket_;
-  std::string message_;
+  std::string message_;       // it counts in the port's backlog
+  std::string_view refusal_;  // of that message, whose rest is dropped
   std::size_t unanswered_ = 0;
   bool deaf_ = false;
   std::map<std::string, Subscription, std::less<>> subscriptions_;
