@@ -24,10 +24,12 @@ quorate_library(sim
     theatre/standalone_theatre.cc theatre/story.cc theatre/theatre.cc
     trace/readable.cc trace/trace_reader.cc trace/trace_story.cc
     workloads/consul_chronicle.cc workloads/consul_sessions.cc workloads/consul_workload.cc
-    workloads/etcd_administration.cc
+    workloads/etcd_administration.cc workloads/etcd_rules.cc
     workloads/etcd_chronicle.cc workloads/etcd_sessions.cc workloads/etcd_transactions.cc workloads/etcd_workload.cc
+    workloads/redis_chronicle.cc workloads/redis_clients.cc workloads/redis_workload.cc
+    workloads/ethereum_payers.cc workloads/ethereum_workload.cc
     workloads/workload_model.cc workloads/znode_chronicle.cc workloads/znode_reads.cc workloads/znode_sessions.cc workloads/znode_workload.cc
-  DEPENDS quorate_world boost_json quorate_crypto quorate_registry quorate_standalone quorate_explore quorate_etcd_model quorate_znode_model quorate_consul_model quorate_core quorate_storage quorate_net quorate_replica quorate_check fmt::fmt PkgConfig::xxhash CLI11::CLI11)
+  DEPENDS quorate_world boost_json quorate_crypto quorate_registry quorate_standalone quorate_explore quorate_etcd_model quorate_znode_model quorate_consul_model quorate_redis_model quorate_ethereum_model quorate_core quorate_storage quorate_net quorate_replica quorate_check fmt::fmt PkgConfig::xxhash CLI11::CLI11)
 # Runs of a whole pool.
 quorate_library(pool_sim
   SOURCES pool/clients.cc pool/command.cc pool/harm.cc pool/judge.cc pool/operators.cc pool/replica.cc pool/resident.cc
@@ -58,6 +60,9 @@ if(TARGET sim_test)
                              QUORATE_TREE="${PROJECT_SOURCE_DIR}")
 endif()
 quorate_test(consul_sim SOURCES workloads/consul_sessions_test.cc DEPENDS quorate_sim)
+quorate_test(redis_sim SOURCES workloads/redis_clients_test.cc DEPENDS quorate_sim)
+quorate_test(ethereum_sim SOURCES workloads/ethereum_workload_test.cc DEPENDS quorate_sim)
+quorate_test(workloads SOURCES workloads/operations_test.cc DEPENDS quorate_sim)
 quorate_test(log_judge SOURCES judges/log_judge_test.cc DEPENDS quorate_world quorate_registry quorate_standalone)
 quorate_test(arena
   SOURCES

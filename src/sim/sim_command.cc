@@ -396,7 +396,8 @@ int sim_main(std::vector<std::string> arguments, const Dress& dress) {
   if (const auto chosen = choose_protocols(a); !chosen) return usage(chosen.error());
   if (a.options.nodes > 9) return usage("a log has at most nine nodes here: --nodes 9");
   if (!make_workload_model(a.options.model))
-    return usage("no model is called " + a.options.model + "; there are: register, etcd, znode, consul");
+    return usage("no model is called " + a.options.model +
+                 "; there are: register, etcd, znode, consul, redis, ethereum");
   const auto parsed = FaultSet::parse(a.faults);
   if (!parsed) return usage(parsed.error());
   a.options.faults = *parsed;

@@ -48,7 +48,8 @@ void define_runs(CLI::App& app, Arguments& a) {
   runs.value("--among", a.among, "NAME,...", "with --changes: only these protocols, and the first")
       ->delimiter(',')
       ->needs("--changes");
-  runs.value("--model", a.options.model, "NAME", "the state machine: register, etcd, znode or consul")
+  runs.value("--model", a.options.model, "NAME",
+             "the state machine: register, etcd, znode, consul, redis or ethereum")
       ->capture_default_str();
   runs.value("--seeds", a.seeds, "A..B", "a range, or one")->capture_default_str();
   runs.number("--nodes", a.options.nodes, 0, 100'000, "initial number of nodes; 0: the seed decides");

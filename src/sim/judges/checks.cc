@@ -55,6 +55,8 @@ void Checks::damaged(NodeId node, const std::map<RecordKey, Bytes>& records) {
       generation = record->generation.number;
   }
   judges_.at(generation).damaged(node, records);
+  if (!records.empty() && !judges_.at(generation).byzantine()) return;
+  for (ProtocolJudge& judge : judges_) judge.forgot(node);
 }
 
 void Checks::lost(NodeId node) {
@@ -119,10 +121,11 @@ bool Checks::carried(const replica::Command& command, const replica::Succession&
   for (const NodeId former : removal_.former()) {
     if (std::ranges::find(asked.members, former, &Member::id) != asked.members.end()) return false;
   }
+  const Membership& members = membership_ ? *membership_ : initial_;
+  if (!members.votes(command.id.origin)) return false;
   motions_[command.id.origin] = command.body;
   const auto votes = std::ranges::count(motions_, command.body, &std::pair<const NodeId, Bytes>::second);
-  const Membership& members = membership_ ? *membership_ : initial_;
-  if (std::cmp_less_equal(votes, quorum::byzantine_faults(members.members.size()))) return false;
+  if (std::cmp_less_equal(votes, quorum::byzantine_faults(members.voters().size()))) return false;
   motions_.clear();
   council_.adjourn(members);
   return true;
@@ -140,7 +143,7 @@ void Checks::succeed(const replica::Command& command, const Entry& entry) {
   ends_.push_back(entry.index);
   if (last_judge().byzantine() && !asked->members.empty()) {
     successions_.renewed();
-    members = {asked->members, {}, {}};
+    members = {replica::members_named(*asked), {}, {}};
     changed(entry, members);
   } else if (!from_within_) {
     take("change of protocol", successions_.begun(command.id.origin, asked->to));

@@ -40,6 +40,7 @@ class ProtocolJudge {
   void started(NodeId node, const Recovered& recovered, const Membership& initial);
   // Its log was damaged, and is known to have been: these are its records, all that was left.
   void damaged(NodeId node, const std::map<RecordKey, Bytes>& records);
+  void forgot(NodeId node) { certificates_.forgot(node); }  // its records, too
   void wrote(NodeId node, Ticket ticket, const std::vector<Write>& writes);
   void durable(NodeId node, Ticket upto);                    // as the node is told
   void sends(NodeId node, NodeId to, const Bytes& message);  // it leaves

@@ -32,6 +32,7 @@ enum class EventKind : std::uint8_t {
   again,      // number: a fault that goes on; node: whom it strikes
   skeptic,
   insist,  // number: a fault that may have to begin again
+  worked,  // number: which job of Io::work
 };
 
 struct Event {

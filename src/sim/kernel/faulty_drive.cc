@@ -8,6 +8,7 @@
 #include "sim/kernel/draw.h"
 #include "sim/kernel/kernel.h"
 #include "storage/wal_format.h"
+#include "storage/wal_salvage.h"
 
 namespace quorate::sim {
 
@@ -181,6 +182,8 @@ FaultyDrive::OfLog<storage::Wal::Salvage> FaultyDrive::salvage_log() {
       lies.may_miss_segment() || (lacking && lies.may_save_without(shadow_.newest_sync(), *lacking));
   return std::unexpected(lost_silently("saved other records from a damaged log than were durable", excused));
 }
+
+FaultyDrive::OfLog<storage::Wal::Salvage> FaultyDrive::abandon_log() { return storage::wal::abandon(disk_); }
 
 FaultyDrive::OfLog<void> FaultyDrive::begin_log_anew(const storage::Wal::Salvage& saved,
                                                      const Beginnings& beginnings) {

@@ -60,6 +60,7 @@ class FaultyDrive final : public Drive {
   Told<std::vector<std::string>> states_held() override;
   OfLog<Log> open_log() override;
   OfLog<storage::Wal::Salvage> salvage_log() override;
+  OfLog<storage::Wal::Salvage> abandon_log() override;
   OfLog<void> begin_log_anew(const storage::Wal::Salvage& saved, const Beginnings& beginnings) override;
   std::unique_ptr<storage::EngineHome> home(const node::KeyspaceConfig& keyspace) override;
   Told<std::string> noted_model(const std::string& keyspace) override;

@@ -179,6 +179,7 @@ void Machine::perform(const Event& event) {
     case EventKind::persisted: return process_->io.persisted();
     case EventKind::flush: return process_->io.flush(event.group, Index(event.number));
     case EventKind::flushed: return process_->io.flushed(event.group, Index(event.number));
+    case EventKind::worked: return process_->io.worked(event.number);
     case EventKind::pump: process_->gathers = false; return;
     default: return;
   }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "sim/kernel/draw.h"
 #include "sim/kernel/kernel.h"
 
 namespace quorate::sim {
@@ -104,5 +105,14 @@ void SimulatedIo::end_flush(KeyspaceId group) {
   std::erase_if(flushes_, [group](const auto& each) { return each.first.first == group && each.second.job; });
   machine_->tenant(group)->flush_ended();
 }
+
+void SimulatedIo::work(KeyspaceId group, Work job, Work done) {
+  job();
+  jobs_[++last_job_] = std::move(done);
+  machine_->schedule(around(machine_->rng(), 100us),
+                     {.kind = EventKind::worked, .number = last_job_, .group = group});
+}
+
+void SimulatedIo::worked(std::uint64_t number) { jobs_.extract(number).mapped()(); }
 
 }  // namespace quorate::sim

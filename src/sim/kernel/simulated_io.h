@@ -22,6 +22,7 @@ class SimulatedIo final : public node::Io {
   void persisted();
   void flush(KeyspaceId group, Index upto);
   void flushed(KeyspaceId group, Index upto);
+  void worked(std::uint64_t number);
   void end_turn();
 
   [[nodiscard]] Env env() override;
@@ -39,6 +40,7 @@ class SimulatedIo final : public node::Io {
   void cancel_timer(KeyspaceId group, TimerId id) override;
   void flush(KeyspaceId group, Index upto, storage::Engine& state, Flushed done) override;
   void end_flush(KeyspaceId group) override;
+  void work(KeyspaceId group, Work job, Work done) override;
 
  private:
   struct Flush {
@@ -54,6 +56,8 @@ class SimulatedIo final : public node::Io {
   bool syncing_ = false;
   bool syncs_at_end_of_turn_ = false;
   std::map<std::pair<KeyspaceId, Index>, Flush> flushes_;
+  std::map<std::uint64_t, Work> jobs_;  // what follows each
+  std::uint64_t last_job_ = 0;
 };
 
 }  // namespace quorate::sim

@@ -47,52 +47,55 @@ void Clients::read_everything() {
   }
 }
 
-// At any replica that is open, be it joining or retiring. A node's copy tells where they are.
+// Any that is open, be it joining or retiring. A node's copy tells where they are. `at` becomes its node.
+node::Keyspace* Clients::any_replica(const std::string& name, Resident*& at) {
+  const cluster::KeyspaceRow* row = at->pool().atlas().keyspace_named(name);
+  std::vector<cluster::Seat> seats = row != nullptr ? row->seats : std::vector<cluster::Seat>();
+  std::erase_if(seats, [](const cluster::Seat& seat) { return seat.stage == cluster::Stage::gone; });
+  if (seats.empty()) return at->machine().node().keyspace(name);
+  at = scene_->residents.at(slot_of(at->pool().atlas().node_of(scene_->one_of(seats).id))).get();
+  return at->runs() ? at->pool().replica(row->serial) : nullptr;
+}
+
+// One in three asks the router of any node. The others ask a replica, as the server's clients do.
 void Clients::ask(const std::string& name, std::uint64_t key, OpKind kind, std::function<void()> then) {
   Resident* at = scene_->any_that_runs();
   const cluster::KeyspaceRow* row = at != nullptr ? at->pool().atlas().keyspace_named(name) : nullptr;
-  std::vector<cluster::Seat> seats = row != nullptr ? row->seats : std::vector<cluster::Seat>();
-  std::erase_if(seats, [](const cluster::Seat& seat) { return seat.stage == cluster::Stage::gone; });
-  node::Keyspace* keyspace = nullptr;
-  if (!seats.empty()) {
-    at = scene_->residents.at(slot_of(at->pool().atlas().node_of(scene_->one_of(seats).id))).get();
-    if (at->runs()) keyspace = at->pool().replica(row->serial);
-  } else if (at != nullptr) {
-    keyspace = at->machine().node().keyspace(name);
-  }
-  if (keyspace == nullptr) {
+  const bool routed = row != nullptr && !row->seats.empty() && scene_->rng.below(3) == 0;
+  node::Keyspace* keyspace = at != nullptr && !routed ? any_replica(name, at) : nullptr;
+  if (keyspace == nullptr && !routed) {
     ++unanswered_;
     return then();
   }
   const std::size_t place = history_.size();
   const std::string full = name + "/" + std::to_string(key);
-  history_.push_back({.client = place, .kind = kind, .key = full, .invoked = ++order_});
+  check::Operation& op = history_.emplace_back(
+      check::Operation{.client = place, .kind = kind, .key = full, .invoked = ++order_});
   ++open_;
-  const Machine* machine = &at->machine();
-  if (kind == OpKind::get) {
-    using Mode = replicated_log::ReadMode;
-    keyspace->read(
-        scene_->leases && scene_->rng.chance(0.5) ? Mode::lease : Mode::quorum,
-        [this, place, keyspace, machine, full, then = std::move(then)](const replica::Outcome<Index>& fresh) {
-          const auto result =
-              fresh ? std::optional(keyspace->model().query(Bytes::copy(full))) : std::nullopt;
-          end(place, machine->dead() ? std::nullopt : result, then);
-        });
+  const bool reads = kind == OpKind::get;
+  const bool by_lease = reads && scene_->leases && scene_->rng.chance(0.5);
+  if (!reads) op.argument = std::to_string(place);
+  if (kind == OpKind::cas) op.expected = seen_[full];
+  const RegisterCommand command{kind, place + 1, Bytes::copy(full), Bytes::copy(op.argument),
+                                op.expected ? std::optional(Bytes::copy(*op.expected)) : std::nullopt};
+  const Bytes request = reads ? Bytes::copy(full) : codec::encode(command);
+  auto done = [this, place, reads, machine = &at->machine(), checks = &scene_->judge.group(name).checks,
+               then = std::move(then)](const replica::Outcome<Bytes>& outcome) {
+    if (machine->dead()) return end(place, std::nullopt, then);
+    if (!reads && outcome) checks->acknowledged(place + 1);
+    if (!reads && !outcome && !in_doubt(outcome.error())) checks->refused(place + 1);
+    end(place, outcome ? std::optional(*outcome) : std::nullopt, then);
+  };
+  using Kind = cluster::Asked::Kind;
+  const cluster::Asked asked{.kind = !reads     ? Kind::command
+                                     : by_lease ? Kind::lease_query
+                                                : Kind::query,
+                             .request = request};
+  if (routed) {
+    at->pool().route({row->serial, asked.kind, request},
+                     [done](const replica::Outcome<Bytes>& outcome, NodeId) { done(outcome); });
   } else {
-    check::Operation& op = history_.back();
-    op.argument = std::to_string(place);
-    if (kind == OpKind::cas) op.expected = seen_[full];
-    const RegisterCommand command{kind, place + 1, Bytes::copy(full), Bytes::copy(op.argument),
-                                  op.expected ? std::optional(Bytes::copy(*op.expected)) : std::nullopt};
-    Checks* checks = &scene_->judge.group(name).checks;
-    auto done = [this, place, machine, checks,
-                 then = std::move(then)](const replica::Outcome<Bytes>& outcome) {
-      if (machine->dead()) return end(place, std::nullopt, then);
-      if (outcome) checks->acknowledged(place + 1);
-      if (!outcome && !in_doubt(outcome.error())) checks->refused(place + 1);
-      end(place, outcome ? std::optional(*outcome) : std::nullopt, then);
-    };
-    keyspace->propose(codec::encode(command), std::move(done));
+    cluster::carry_out(*keyspace, asked, done);
   }
   at->machine().settle();
 }

@@ -22,6 +22,7 @@ class Clients {
  private:
   void burst();
   void go_on(const std::string& keyspace, std::uint64_t left);
+  [[nodiscard]] node::Keyspace* any_replica(const std::string& name, Resident*& at);
   void ask(const std::string& keyspace, std::uint64_t key, check::OpKind kind, std::function<void()> then);
   void end(std::size_t at, const std::optional<Bytes>& result, const std::function<void()>& then);
 

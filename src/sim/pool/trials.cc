@@ -11,6 +11,8 @@ namespace {
 
 constexpr Duration to_sleep = 10s;
 constexpr Duration to_replace_leaders = 3s;
+constexpr Duration to_join = 20s;
+constexpr Duration to_meet = 500ms;
 constexpr Duration nap = 300ms;  // a sleep that ends about when an election time-out would
 
 }  // namespace
@@ -97,6 +99,25 @@ void Trials::kill_a_leader(Resident& victim) {
   };
   scene_->expect("new leaders", orphan, to_replace_leaders);
   scene_->result.orphaned_for = scene_->kernel.now - killed;
+  if (!scene_->failed() && atlas.keyspace(cluster::directory_serial)->count(cluster::Stage::voting) >= 3)
+    miss_a_newcomer(victim);
+}
+
+// A node joins while another is down, and the gossip of it ends. The atlas alone must make them meet.
+void Trials::miss_a_newcomer(Resident& absent) {
+  if (&absent == scene_->victim) return;  // it may not start again
+  Resident& newcomer = scene_->add_machine();
+  operators_->join(newcomer, [] {});
+  scene_->expect("join", [&] { return newcomer.runs() ? Flaw() : "a new node is not let in"; }, to_join);
+  scene_->run_for(3s);
+  if (scene_->failed()) return;
+  absent.start();
+  const auto doubt = [&]() -> Flaw {
+    if (absent.runs() && absent.pool().pulse().alive(newcomer.id())) return {};
+    return fmt::format("n{} is back, and doubts n{}, which has joined", absent.id().value,
+                       newcomer.id().value);
+  };
+  scene_->expect("newcomer", doubt, to_meet);
 }
 
 }  // namespace quorate::sim::pool

@@ -18,6 +18,7 @@ class Trials {
   void read_after(Duration sleep);
   void lose_the_links_of_one(Duration sleep, Duration lost);
   void kill_a_leader(Resident& victim);
+  void miss_a_newcomer(Resident& absent);
 
   Scene* scene_;
   Clients* clients_;

@@ -92,6 +92,7 @@ void ConsulChronicle::committed(const Bytes& command, Moment now, std::optional<
   }
   record();
   book(decoded->operation, told);
+  judge_nodes();
   judge_sessions(decoded->operation);
   judge_state();
 }
@@ -169,7 +170,7 @@ void ConsulChronicle::judge_directory(const consul::Operation& operation) {
 }
 
 void ConsulChronicle::book_removal(const std::string& node, const std::string& service) {
-  if (service.empty()) joined_.erase(node);
+  if (service.empty()) agents_.erase(node);
   std::erase_if(instances_, [&](const auto& each) {
     return each.first == node && (service.empty() || each.second == service);
   });
@@ -227,12 +228,13 @@ void ConsulChronicle::book(const consul::Operation& operation, const consul::Res
   } else if (const auto* gone = std::get_if<consul::Deregister>(&operation)) {
     if (gone->check_id.empty()) book_removal(gone->node, gone->service_id);
   } else if (const auto* join = std::get_if<consul::Join>(&operation)) {
-    joined_.insert(join->node.name);
+    agents_[join->node.name] = {true, join->ttl, now_, time_.ticks + 2};
     book_removal(join->node.name, std::string(consul::server_service));
     if (join->server) instances_.emplace(join->node.name, join->server->id);
   } else if (const auto* health = std::get_if<consul::NodeHealth>(&operation)) {
-    if (health->liveness == consul::Liveness::left && joined_.contains(health->node))
-      book_removal(health->node, "");
+    if (!agents_.contains(health->node)) return;
+    agents_[health->node].alive = health->liveness == consul::Liveness::alive;
+    if (health->liveness == consul::Liveness::left) book_removal(health->node, "");
   } else if (const auto* create = std::get_if<consul::CreateSession>(&operation)) {
     leases_[create->session.id] = {create->session, now_, time_.ticks + 2};
   } else if (const auto* renew = std::get_if<consul::RenewSession>(&operation)) {
@@ -248,11 +250,6 @@ void ConsulChronicle::book(const consul::Operation& operation, const consul::Res
         book_catalog(*other);
     }
   }
-}
-
-void ConsulChronicle::forget_node(const std::string& node) {
-  std::erase_if(instances_, [&node](const auto& each) { return each.first == node; });
-  agents_.erase(node);
 }
 
 void ConsulChronicle::judge_nodes() {

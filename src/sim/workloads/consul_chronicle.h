@@ -79,7 +79,6 @@ class ConsulChronicle {
   void judge_directory(const models::consul::Operation& operation);
   void book(const models::consul::Operation& operation, const models::consul::Result& result);
   void book_key(const models::consul::KeyOp& op, bool done);
-  void forget_node(const std::string& node);
   void judge_nodes();
   void judge_sessions(const models::consul::Operation& operation);
   void judge_state();
@@ -99,7 +98,7 @@ class ConsulChronicle {
     models::ClockReading last_tick;
   } time_;
   std::set<std::pair<std::string, std::string>> instances_;  // node, id
-  std::set<std::string> joined_;                             // nodes
+  std::map<std::string, Agent> agents_;
   std::map<std::string, Lease> leases_;
   std::map<std::string, std::string> holders_;  // by key
   std::map<std::string, Delay> delays_;

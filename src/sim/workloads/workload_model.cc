@@ -2,6 +2,8 @@
 
 #include "sim/workloads/consul_workload.h"
 #include "sim/workloads/etcd_workload.h"
+#include "sim/workloads/ethereum_workload.h"
+#include "sim/workloads/redis_workload.h"
 #include "sim/workloads/register_model.h"
 #include "sim/workloads/znode_workload.h"
 
@@ -12,6 +14,8 @@ std::unique_ptr<WorkloadModel> make_workload_model(std::string_view name) {
   if (name == "etcd") return make_etcd_workload();
   if (name == "znode") return make_znode_workload();
   if (name == "consul") return make_consul_workload();
+  if (name == "redis") return make_redis_workload();
+  if (name == "ethereum") return make_ethereum_workload();
   return nullptr;
 }
 

@@ -10,11 +10,27 @@ void Node::trace_frame(Trace::Line& line, const Bytes& frame) {
     line.field("message", "malformed");
     return;
   }
-  static constexpr const char* names[] = {
-      "protocol",        "Forward",       "ForwardRefused", "ForwardReconfigure", "ForwardTransfer",
-      "ForwardAnswer",   "SnapshotChunk", "SnapshotAck",    "DigestAsk",          "DigestTold",
-      "GenerationBegun", "AskRest",       "Rest",           "Standing",           "AskOffer",
-      "Offer",           "AskSignature",  "SignatureTold"};
+  static constexpr const char* names[] = {"protocol",
+                                          "Forward",
+                                          "ForwardRefused",
+                                          "ForwardReconfigure",
+                                          "ForwardTransfer",
+                                          "ForwardAnswer",
+                                          "SnapshotChunk",
+                                          "SnapshotAck",
+                                          "DigestAsk",
+                                          "DigestTold",
+                                          "GenerationBegun",
+                                          "AskRest",
+                                          "Rest",
+                                          "Standing",
+                                          "AskOffer",
+                                          "Offer",
+                                          "AskSignature",
+                                          "SignatureTold",
+                                          "Charter",
+                                          "AskRenewal",
+                                          "Present"};
   static_assert(std::size(names) == std::variant_size_v<replica::Frame>);
   line.field("frame", names[decoded->index()]);
   if (const auto* inner = std::get_if<replica::ProtocolFrame>(&*decoded)) {
@@ -28,7 +44,8 @@ void Node::handled(const Event& event) {
   if (stage_->trace == nullptr) return;
   static constexpr const char* names[] = {"deliver", "timer",   "sync", "persisted",
                                           "flush",   "flushed", "pump"};
-  Trace::Line line(*stage_->trace, stage_->now, names[static_cast<std::size_t>(event.kind)]);
+  const char* name = event.kind == EventKind::worked ? "worked" : names[static_cast<std::size_t>(event.kind)];
+  Trace::Line line(*stage_->trace, stage_->now, name);
   line.field("node", id().value);
   if (event.kind == EventKind::deliver) {
     line.field("from", event.number);

@@ -39,7 +39,7 @@ void Operators::join(std::uint32_t number) {
   std::vector<Member> members = membership().members;
   if (run_->plan.over() || fresh == nullptr) return;
   if (std::ranges::find(members, fresh->id(), &Member::id) != members.end()) return;
-  members.push_back({fresh->id(), run_->byzantine_now() ? Role::voter : Role::learner, {}});
+  members.push_back({fresh->id(), Role::learner, {}});
   ask_for(std::move(members));
   run_->plan.go_on(200ms, number);
 }
@@ -107,9 +107,7 @@ std::optional<std::vector<Member>> Operators::draw_change(Rng& rng) {
     if (choice < 4 && members.size() < 7) {
       Node* fresh = add_node();
       if (fresh != nullptr)
-        members.push_back({fresh->id(),
-                           rng.chance(run_->options.byzantine() ? 0.9 : 0.6) ? Role::voter : Role::learner,
-                           {}});
+        members.push_back({fresh->id(), rng.chance(0.6) ? Role::voter : Role::learner, {}});
     } else if (choice < 7 && members.size() > 1) {
       members.erase(members.begin() + static_cast<std::ptrdiff_t>(rng.below(members.size())));
     } else if (choice < 9 && !members.empty()) {

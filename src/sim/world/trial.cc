@@ -224,10 +224,7 @@ void Trial::continue_changes() {
   } else {
     // A voter may be refused where another one is gone.
     const bool whole = this->members().size() == members.size();
-    members.push_back(
-        {node_->id(),
-         whole && (run_->byzantine_now() || run_->rng.chance(0.5)) ? Role::voter : Role::learner,
-         {}});
+    members.push_back({node_->id(), whole && run_->rng.chance(0.5) ? Role::voter : Role::learner, {}});
   }
   const auto all = this->members();
   Node* at = all[run_->rng.below(all.size())];
