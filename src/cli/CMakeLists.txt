@@ -6,10 +6,12 @@ quorate_library(verbs
     cluster/downgrade.cc cluster/endpoint.cc cluster/keyspace.cc cluster/member.cc cluster/nodes.cc
     cluster/pool.cc cluster/pool_keyspaces.cc cluster/survey.cc
     data/export_zookeeper.cc data/import.cc data/import_consul.cc data/import_zookeeper.cc data/mirror.cc data/new_file.cc data/snapshot.cc
+    data/redis_snapshot.cc redis_session.cc
     data/snapshot_files.cc data/whole_cluster.cc
     dev/dev_plan.cc
     help/advice.cc help/completion.cc help/described.cc help/help.cc help/suggest.cc
     kv/kv.cc kv/kv_options.cc kv/lease.cc kv/txn.cc kv/txn_parser.cc kv/watch.cc
+    ledger/development.cc ledger/ledger.cc
     proof/audit.cc proof/fetch.cc proof/files.cc proof/verify.cc
     recipes/barrier.cc recipes/counter.cc recipes/locking.cc recipes/queue.cc recipes/waiting.cc
     serve/given.cc serve/proxy.cc
@@ -20,7 +22,7 @@ quorate_library(verbs
 target_link_libraries(quorate_verbs PUBLIC quorate_consul_checks quorate_consul_files)
 quorate_seldom_runs(quorate_verbs)
 # The binary: verbs of clients and servers behind one table.
-set(program main.cc dev/consul_probe.cc dev/dev.cc dev/dev_probe.cc dev/dev_processes.cc serve/etcd_options.cc
+set(program main.cc dev/consul_probe.cc dev/dev.cc dev/dev_probe.cc dev/dev_processes.cc dev/redis_probe.cc serve/etcd_options.cc
             serve/join.cc serve/key.cc serve/serve.cc simulator.cc version.cc)
 add_executable(quorate ${program})
 quorate_unity(quorate ${program})
@@ -30,7 +32,7 @@ target_link_libraries(quorate PRIVATE quorate_verbs quorate_server boost_json CL
 quorate_use_precompiled(quorate)
 # The linker keeps the first copy of each inline function. These optimised copies must come before those of code that
 # seldom runs.
-foreach(hot etcd_model znode_model consul_model consul_api replica proof storage etcd_api http node_core cluster runtime net client)
+foreach(hot etcd_model znode_model consul_model consul_api redis_model redis_api evm ethereum_model ethereum_api replica proof storage etcd_api http node_core cluster runtime net client)
   target_link_options(quorate PRIVATE "SHELL:-Wl,--whole-archive \"$<TARGET_FILE:quorate_${hot}>\" -Wl,--no-whole-archive")
 endforeach()
 # `quorate sim` becomes this program, which stands beside the binary.

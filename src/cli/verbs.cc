@@ -6,6 +6,7 @@
 #include "cli/data/export_zookeeper.h"
 #include "cli/data/import.h"
 #include "cli/data/mirror.h"
+#include "cli/ledger/ledger.h"
 #include "cli/proof/proof.h"
 #include "cli/service/service.h"
 
@@ -31,6 +32,7 @@ std::span<const ClientVerb> client_verbs() {
       ClientVerb{"node", "token, drain, resume, remove", &node_verb},
       ClientVerb{"znode", "ZooKeeper's nodes: get, set, ls, create, delete, stat, watch", &zookeeper_nodes},
       ClientVerb{"service", "Consul's services: register, deregister, list, watch", &service_verb},
+      ClientVerb{"ledger", "Ethereum's ledger: status, send", &ledger_verb},
       ClientVerb{"endpoint", "status, health, hashkv of each server", &endpoint},
       ClientVerb{"move-leader", "hand leadership to another member", &move_leader},
       ClientVerb{"snapshot", "save the whole store to a file, restore, status", &snapshot},

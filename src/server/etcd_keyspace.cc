@@ -68,22 +68,21 @@ EtcdKeyspace::EtcdKeyspace(const Served& served)
       pool_(served.pool),
       managed_(served.managed),
       limits_(limits_of(config_, served.answer_bytes, served.descriptors)),
-      upkeep_(node_.context(), *this,
+      upkeep_(served.io(), *this,
               {.keyspace = config_.name,
                .self = {.name = node_config_.name,
                         .peer_urls = node_config_.peer_urls,
                         .client_urls = config_.client_urls},
                .compaction = {config_.compaction_period, config_.compaction_revisions},
-               .audit_period = config_.audit_period,
-               .check_space =
-                   [this] {
-                     if (node_.low_on_space()) api_->raise_no_space();
-                   }}),
-      api_(std::make_unique<api::etcd::EtcdApi>(node_.context(), static_cast<api::etcd::Backend&>(*this),
+               .audit_period = config_.audit_period}),
+      api_(std::make_unique<api::etcd::EtcdApi>(served.io(), static_cast<api::etcd::Backend&>(*this),
                                                 api_settings(config_, served.answer_bytes))),
       listeners_(served) {}
 
-EtcdKeyspace::~EtcdKeyspace() { keyspace_.on_leader_changed(nullptr); }
+EtcdKeyspace::~EtcdKeyspace() {
+  keyspace_.on_leader_changed(nullptr);
+  keyspace_.on_tend(nullptr);
+}
 
 std::expected<void, std::string> EtcdKeyspace::listen() {
   if (config_.audit_at_start) {
@@ -119,6 +118,10 @@ std::expected<void, std::string> EtcdKeyspace::listen() {
 
 void EtcdKeyspace::start(std::function<void()> ready) {
   keyspace_.on_leader_changed([this] { api_->leader_changed(); });
+  // The disk also fills while this node's clients are idle, by the writes that other members take.
+  keyspace_.on_tend([this] {
+    if (node_.low_on_space()) api_->raise_no_space();
+  });
   listeners_.await_leader(std::move(ready));
   upkeep_.start();
 }
@@ -132,6 +135,7 @@ void EtcdKeyspace::damaged(const std::string& what) {
 }
 
 void EtcdKeyspace::shutdown(std::function<void()> done) {
+  keyspace_.on_tend(nullptr);
   upkeep_.stop();
   api_->stop();
   listeners_.shutdown(std::move(done));

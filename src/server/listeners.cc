@@ -13,7 +13,7 @@
 
 namespace quorate::server {
 
-Listeners::Listeners(const Served& served) : served_(served), ready_timer_(served.node.context()) {}
+Listeners::Listeners(const Served& served) : served_(served), ready_timer_(served.io()) {}
 
 Listeners::~Listeners() {
   *alive_ = false;
@@ -72,19 +72,19 @@ std::expected<void, std::string> Listeners::listen(const net::Address& address, 
   const Keyspace& config = served_.config;
   const bool for_clients = served_.door != nullptr && std::ranges::count(config.listen, address) != 0;
   if (for_clients && served_.keyspace.seated()) {
-    auto& listener = *all_.emplace_back(
-        std::make_unique<http::Listener>(served_.node.context(), handler, limits, tls_of(address)));
+    auto& listener =
+        *all_.emplace_back(std::make_unique<http::Listener>(served_.io(), handler, limits, tls_of(address)));
     if (speaker) listener.speak(std::move(speaker));
     served_.door->attach(listener, config);
     return {};
   }
   const std::string host = address.host == "localhost" ? "127.0.0.1" : address.host;
-  auto acceptor = address.path.empty() ? net::open_acceptor(served_.node.context(), host, address.port)
-                                       : net::listen_on_file(served_.node.context(), address.path);
+  auto acceptor = address.path.empty() ? net::open_acceptor(served_.io(), host, address.port)
+                                       : net::listen_on_file(served_.io(), address.path);
   if (!acceptor) return std::unexpected("keyspace '" + config.name + "': " + acceptor.error());
   if (!address.path.empty()) socket_files_.push_back(address.path);
   tls::Context* tls = tls_of(address);
-  auto listener = std::make_unique<http::Listener>(served_.node.context(), handler, limits, tls);
+  auto listener = std::make_unique<http::Listener>(served_.io(), handler, limits, tls);
   const bool both = tls != nullptr && !address.tls;
   if (both) listener->serve_plain_too();
   const bool http = !speaker;

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "api/etcd/metrics.h"
-#include "api/etcd/process_metrics.h"
 #include "server/metrics.h"
 #include "server/proof/pages.h"
 
@@ -40,23 +38,10 @@ void MemberPages::handle(http::Exchange& exchange) {
   if (!serve_log_page(served_.keyspace, exchange)) answer(404, "this port has /metrics, /health and /log/\n");
 }
 
-// The alerts and the dashboard know a member of any keyspace by the first five.
 std::string MemberPages::metrics() const {
   std::string out;
-  const auto put = [&out](const char* name, const char* type, const char* help, std::uint64_t value) {
-    api::etcd::write_metric(out, name, type, help, static_cast<double>(value));
-  };
-  const auto status = served_.keyspace.status();
-  put("etcd_server_has_leader", "gauge", "1 if a leader is known.", !status.leader.none());
-  put("etcd_server_is_leader", "gauge", "1 if this member leads.", status.is_leader);
-  put("quorate_rejoining", "gauge",
-      "1 while this member recovers the entries of its damaged log from other members.", status.rejoining);
-  put("etcd_server_leader_changes_seen_total", "counter", "Leader changes seen since the start.",
-      leader_changes_);
-  put("etcd_server_proposals_pending", "gauge", "Operations without an outcome.", status.pending);
   of_model_(out);
-  write_node_metrics(out, served_.node, served_.keyspace, served_.pool);
-  api::etcd::write_process_metrics(out);
+  write_member_metrics(out, served_, leader_changes_);
   return out;
 }
 

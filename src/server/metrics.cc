@@ -7,7 +7,9 @@
 #include <fmt/format.h>
 
 #include "api/etcd/metrics.h"
+#include "api/etcd/process_metrics.h"
 #include "cluster/pool.h"
+#include "server/service.h"
 
 namespace quorate::server {
 namespace {
@@ -81,6 +83,9 @@ void write_node_metrics(std::string& out, const runtime::Node& node, const runti
              "1 if the disk is so full that the node refuses new data.");
   fmt::format_to(std::back_inserter(out), "quorate_low_on_space {}\n", node.low_on_space() ? 1 : 0);
 
+  write_head(out, "quorate_reactors", "gauge", "Threads that serve keyspaces; node.cores bounds them.");
+  fmt::format_to(std::back_inserter(out), "quorate_reactors {}\n", node.lanes().all().size());
+
   const auto peers = node.peers();
   write_per_peer(out, peers, "etcd_network_active_peers",
                  fmt::format("Local=\"{:x}\",Remote", node.id().value), "gauge",
@@ -105,6 +110,23 @@ void write_node_metrics(std::string& out, const runtime::Node& node, const runti
   fmt::format_to(std::back_inserter(out), "quorate_keyspace_info{{name=\"{}\",protocol=\"{}\"}} 1\n",
                  keyspace.name(), keyspace.protocol_name());
   if (pool != nullptr && pool->founded()) write_pool_metrics(out, *pool);
+}
+
+// The alerts and the dashboard know a member of any keyspace by these five.
+void write_member_metrics(std::string& out, const Served& served, std::uint64_t leader_changes) {
+  const auto put = [&out](const char* name, const char* type, const char* help, std::uint64_t value) {
+    api::etcd::write_metric(out, name, type, help, static_cast<double>(value));
+  };
+  const auto status = served.keyspace.status();
+  put("etcd_server_has_leader", "gauge", "1 if a leader is known.", !status.leader.none());
+  put("etcd_server_is_leader", "gauge", "1 if this member leads.", status.is_leader);
+  put("quorate_rejoining", "gauge",
+      "1 while this member recovers the entries of its damaged log from other members.", status.rejoining);
+  put("etcd_server_leader_changes_seen_total", "counter", "Leader changes seen since the start.",
+      leader_changes);
+  put("etcd_server_proposals_pending", "gauge", "Operations without an outcome.", status.pending);
+  write_node_metrics(out, served.node, served.keyspace, served.pool);
+  api::etcd::write_process_metrics(out);
 }
 
 }  // namespace quorate::server

@@ -3,9 +3,13 @@
 #include <algorithm>
 
 #include "models/etcd/etcd_model.h"
+#include "models/redis/redis_model.h"
 #include "models/znode/znode_model.h"
+#include "server/consul/consul_client.h"
 #include "server/consul/consul_keyspace.h"
 #include "server/etcd_keyspace.h"
+#include "server/ethereum/ethereum_keyspace.h"
+#include "server/redis/redis_keyspace.h"
 #include "server/zookeeper/zookeeper_keyspace.h"
 
 namespace quorate::server {
@@ -27,7 +31,9 @@ constexpr DataModel all_data_models[] = {
     {"zookeeper",
      [](std::uint64_t) -> std::unique_ptr<models::Model> { return models::znode::ZnodeModel::create(); },
      &serve_as<ZookeeperKeyspace>},
-    {"consul", &make_consul_model, &serve_consul, true},
+    {"consul", &make_consul_model, &serve_consul, true, &start_consul_client},
+    {"redis", &make_redis_model, &serve_redis, false, nullptr, models::redis::tick_interval},
+    {"ethereum", &make_ethereum_model, &serve_ethereum},
 };
 
 }  // namespace

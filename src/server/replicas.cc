@@ -31,6 +31,7 @@ std::expected<runtime::KeyspaceConfig, std::string> keyspace_config(const Keyspa
   out.model_name = (*model)->name;
   out.settings.heartbeat = keyspace.heartbeat;
   out.settings.election_timeout = keyspace.election_timeout;
+  out.replica.periodic_interval = (*model)->periodic_interval;
   out.replica.flush_after_entries = keyspace.flush_after_entries;
   out.replica.strict_reconfiguration = keyspace.strict_reconfiguration;
   out.replica.answer_timeout =

@@ -13,6 +13,8 @@
 #include "models/etcd/exchange/store_reader.h"
 #include "models/etcd/tables.h"
 #include "models/etcd/users.h"
+#include "models/ethereum/backup.h"
+#include "models/redis/state.h"
 #include "models/znode/tables.h"
 #include "registry/registry.h"
 #include "replica/state_inspection.h"
@@ -63,6 +65,8 @@ std::expected<const DataModel*, std::string> model_of_rows(const std::string& fi
       storage::read_backup(file, [&](storage::Table table, std::string_view key, std::string_view) {
         if (table == models::znode::table::children && key == mark) found = "zookeeper";
         if (models::consul::is_mark(table, key)) found = "consul";
+        if (table == models::redis::table::meta && key == models::redis::state_key) found = "redis";
+        if (models::ethereum::is_mark(table, key)) found = "ethereum";
       });
   if (!read) return std::unexpected(read.error());
   return find_data_model(found);
@@ -108,6 +112,14 @@ std::expected<BackupStatus, std::string> first_format_status(const std::string& 
   } else if ((*kind)->name == std::string_view("consul")) {
     status.revision = static_cast<std::int64_t>(models::consul::index_in(**engine));
     status.keys = entries;
+  } else if ((*kind)->name == std::string_view("redis")) {
+    const auto state = models::redis::load_state(**engine);
+    status.revision = static_cast<std::int64_t>(state.revision);
+    status.keys = state.keys();
+  } else if ((*kind)->name == std::string_view("ethereum")) {
+    const auto extent = models::ethereum::extent_of(**engine);
+    status.revision = static_cast<std::int64_t>(extent.last_block);
+    status.keys = extent.transactions;
   } else {
     const auto tree = models::znode::load_state(**engine);
     status.revision = tree.zxid;

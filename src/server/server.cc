@@ -14,8 +14,8 @@
 #include "server/foreign_data.h"
 #include "server/identify.h"
 #include "server/pool/joining.h"
-#include "server/pool/porter.h"
 #include "server/pool/setup.h"
+#include "server/process/cores.h"
 #include "server/process/notify.h"
 #include "server/process/start_code.h"
 #include "server/proof/settings.h"
@@ -78,12 +78,15 @@ std::expected<runtime::NodeConfig, std::string> node_config(const Config& config
   out.log_bytes = config.log_bytes;
   out.log_directory = config.log_directory;
   out.repair = config.repair;
+  out.cores = config.cores != 0 ? config.cores : std::min(allowed_cores(), most_cores);
   for (const auto& keyspace : config.keyspaces) {
     auto one = replica_config(keyspace, shares);
     if (!one) return std::unexpected(one.error());
     auto verifiable = verifiable_settings(config, keyspace);
     if (!verifiable) return std::unexpected(verifiable.error());
     one->replica.verifiable = *std::move(verifiable);
+    one->stays_home = needs_home(keyspace, config);
+    one->replica.resting_clock = keyspace.resting_clock;
     out.keyspaces.push_back(std::move(*one));
   }
   return out;
@@ -214,8 +217,8 @@ std::expected<Exit, std::string> run_checked(Config& config) {
   Services services(**node, pool, config, shares, opened_in);
   if (auto serving = services.start([] { notify_service_manager("READY=1"); }); !serving)
     return std::unexpected(serving.error());
-  std::optional<Porter> porter;
-  if (pool != nullptr) porter.emplace(**node, *pool, config);
+  std::optional<joining::Porter> porter;
+  if (pool != nullptr) porter.emplace(**node, *pool, terms_of(config));
   ToleranceWatch tolerance(**node);
   Shutdown shutdown(**node, services);
   shutdown.await_signal();

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <map>
 #include <string>
 
 #include "runtime/node.h"
@@ -23,6 +24,9 @@ namespace quorate::server {
 
 class Door;
 
+enum class NodeState : std::uint8_t { unknown, alive, dead, removed };
+using NodeStates = std::map<NodeId, NodeState>;  // empty where there is no pool
+
 class Service {
  public:
   Service() = default;
@@ -35,8 +39,8 @@ class Service {
   // No new requests; `done` when the open ones have ended.
   virtual void shutdown(std::function<void()> done) = 0;
   [[nodiscard]] virtual runtime::Keyspace& keyspace() = 0;
-  // What this node believes of another. Every node is told; the leader's belief counts.
-  virtual void node_is(NodeId /*node*/, bool /*alive*/) {}
+  // What this node believes of the others. Every node is told; the leader's belief counts.
+  virtual void nodes_are(const NodeStates& /*nodes*/) {}
 };
 
 // What a service is made for. All that it refers to outlives it.
@@ -52,6 +56,9 @@ struct Served {
   api::etcd::PoolAdmin* admin = nullptr;  // null: its clients do not run the pool
   const cluster::Pool* pool = nullptr;    // null: this node can be in none
   std::function<bool()> managed = [] { return false; };  // a pool chooses its members
+
+  // The keyspace's reactor. The service runs there, and may only look at the node (node/lane.h).
+  [[nodiscard]] boost::asio::io_context& io() const { return runtime::Node::context_of(keyspace); }
 };
 
 }  // namespace quorate::server

@@ -7,9 +7,9 @@
 #include <boost/asio/post.hpp>
 #include <spdlog/spdlog.h>
 
+#include "joining/marks.h"
 #include "server/config/keyspace_text.h"
 #include "server/models.h"
-#include "server/pool/joining.h"
 #include "server/pool/setup.h"
 #include "server/when_all.h"
 
@@ -75,32 +75,40 @@ std::expected<void, std::string> Services::start(std::function<void()> ready) {
     runtime::Keyspace* replica = node_.keyspace(config.name);
     if (replica == nullptr) continue;  // the pool has moved it
     its.serving = std::make_unique<Serving>();
-    its.serving->awaited = awaited;
+    *its.serving->awaited = awaited;
     if (auto served = serve(its, *replica, config); !served) return served;
   }
   if (pool_ == nullptr) return {};
   if (pool_->founded()) changed();
   const auto lists_nodes = [](const Keyspace& each) { return (*find_data_model(each.model))->lists_nodes; };
-  if (std::ranges::none_of(config_.keyspaces, lists_nodes)) return {};
+  if (std::ranges::any_of(config_.keyspaces, lists_nodes)) watch_nodes();
+  return {};
+}
+
+void Services::watch_nodes() {
+  if (vigil_) return;
   vigil_
       .emplace(node_, *pool_,
-               [this](NodeId node, bool alive) {
+               [this](const NodeStates& nodes) {
                  for (const auto& [key, its] : entrances_) {
-                   if (its.serving && !its.serving->stopping) its.serving->service->node_is(node, alive);
+                   if (!its.serving || its.serving->stopping || !its.serving->lists_nodes) continue;
+                   const node::Lane::Visit visit(its.serving->service->keyspace().lane());
+                   its.serving->service->nodes_are(nodes);
                  }
                })
       .look();
-  return {};
 }
 
 std::expected<void, std::string> Services::serve(Entrance& its, runtime::Keyspace& replica,
                                                  const Keyspace& config) {
+  const node::Lane::Visit visit(replica.lane());
   replica.allow_requests_of(std::max(config.max_request_bytes, config.zookeeper.max_request_bytes));
   const auto managed = [pool = pool_, name = config.name] {
     const cluster::KeyspaceRow* row = pool != nullptr ? pool->atlas().keyspace_named(name) : nullptr;
     return row != nullptr && !(row->from_file && row->pinned);
   };
   Serving& serving = *its.serving;
+  serving.lists_nodes = (*find_data_model(config.model))->lists_nodes;
   serving.service =
       (*find_data_model(config.model))
           ->serve({.node = node_,
@@ -115,17 +123,29 @@ std::expected<void, std::string> Services::serve(Entrance& its, runtime::Keyspac
                    .pool = pool_,
                    .managed = managed});
   if (auto listening = serving.service->listen(); !listening) return listening;
-  serving.service->start([&serving] { serving.awaited.reset(); });
+  serving.service->start([awaited = std::weak_ptr(serving.awaited), &home = node_.lanes().home()] {
+    home.run([awaited] {
+      if (const auto still = awaited.lock()) still->reset();
+    });
+  });
   return {};
 }
 
 void Services::changed() {
   if (ending_) return;
-  if (!std::exchange(marked_, true)) mark_as_pooled(config_);
+  if (!std::exchange(marked_, true)) joining::mark_as_pooled(config_.data);
   forget_dropped();
   for (const auto& [serial, row] : pool_->atlas().keyspaces()) {
-    if (serial != cluster::directory_serial) follow(row);
+    if (serial == cluster::directory_serial) continue;
+    follow(row);
+    tend_agent(entrances_.at(key_of(row)));
   }
+}
+
+void Services::tend_agent(Entrance& its) {
+  if (its.agent || its.refused || !its.door->is_open() || (its.serving && !its.serving->stopping)) return;
+  if (const auto start_agent = (*find_data_model(its.door->config().model))->start_agent)
+    its.agent = start_agent(node_, config_, *its.door);
 }
 
 // A replica serves while it votes. Before that it may lack the data, and after that it is about to be cut
@@ -140,6 +160,7 @@ void Services::follow(const cluster::KeyspaceRow& row) {
       !its.serving && seat != nullptr && seat->stage == cluster::Stage::voting && replica->seated();
   const bool renewed = std::exchange(its.settings, row.spec.settings) != row.spec.settings;
   if (binds_itself || (!renewed && (its.refused || (its.door->is_open() && !begins)))) return;
+  its.agent.reset();
   auto config = keyspace_of(row.spec, config_);
   its.refused = !config;
   if (!config)
@@ -159,6 +180,7 @@ void Services::follow(const cluster::KeyspaceRow& row) {
     spdlog::error("{}; this node relays its clients", served.error());
     stop(*its.serving, nullptr);
   }
+  if ((*find_data_model(row.spec.model))->lists_nodes) watch_nodes();
 }
 
 void Services::stop(Serving& serving, std::function<void()> done) {
@@ -170,11 +192,14 @@ void Services::stop(Serving& serving, std::function<void()> done) {
     };
   }
   if (std::exchange(serving.stopping, true)) return;
-  serving.awaited.reset();
+  serving.awaited->reset();
+  const node::Lane::Visit visit(serving.service->keyspace().lane());
   serving.service->shutdown([this, &serving] {
-    serving.stopped = true;
-    if (serving.when_stopped)
-      boost::asio::post(node_.context(), std::exchange(serving.when_stopped, nullptr));
+    node_.lanes().home().run([this, &serving] {
+      serving.stopped = true;
+      if (serving.when_stopped)
+        boost::asio::post(node_.context(), std::exchange(serving.when_stopped, nullptr));
+    });
   });
 }
 
@@ -184,7 +209,11 @@ void Services::closing(runtime::Keyspace& keyspace, std::function<void()> done) 
   });
   if (at == entrances_.end()) return done();
   stop(*at->second.serving, [this, key = at->first, done = std::move(done)] {
-    entrances_.at(key).serving.reset();
+    auto& serving = entrances_.at(key).serving;
+    {
+      const node::Lane::Visit visit(serving->service->keyspace().lane());
+      serving.reset();
+    }
     done();
     changed();
   });
@@ -195,6 +224,9 @@ void Services::forget_dropped() {
   std::set<Key> kept;
   for (const auto& [serial, row] : pool_->atlas().keyspaces()) kept.insert(key_of(row));
   for (const Keyspace& config : config_.keyspaces) kept.insert(runtime::keyspace_id(config.name).value);
+  for (auto& [key, its] : entrances_) {
+    if (its.agent && !kept.contains(key)) its.agent.reset();
+  }
   std::erase_if(entrances_, [&](auto& each) {
     if (kept.contains(each.first)) return false;
     if (each.second.serving) each.second.door->shutdown([] {});
@@ -207,6 +239,7 @@ void Services::shutdown(std::function<void()> done) {
   vigil_.reset();
   const auto all = when_all(node_.context(), std::move(done));
   for (auto& [key, its] : entrances_) {
+    its.agent.reset();
     its.door->shutdown([all] {});
     if (its.serving) stop(*its.serving, [all] {});
   }

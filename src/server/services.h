@@ -1,5 +1,5 @@
 // All that a server offers to clients: a service for each keyspace that it holds, and in a pool a door for
-// each keyspace there is.
+// each keyspace there is. It runs on the home reactor, and each service on that of its keyspace.
 #pragma once
 
 #include <chrono>
@@ -36,7 +36,9 @@ class Services final : private cluster::Listener {
   struct Serving {
     std::unique_ptr<const Keyspace> config;  // but for one of the file
     std::unique_ptr<Service> service;
-    std::shared_ptr<void> awaited;  // see `ready`
+    std::shared_ptr<std::shared_ptr<void>> awaited =
+        std::make_shared<std::shared_ptr<void>>();  // see `ready`
+    bool lists_nodes = false;
     bool stopping = false;
     bool stopped = false;
     std::function<void()> when_stopped;
@@ -45,8 +47,9 @@ class Services final : private cluster::Listener {
     std::string name;
     std::unique_ptr<Door> door;
     std::unique_ptr<Serving> serving;
-    std::string settings;  // that its door was opened with
-    bool refused = false;  // its settings do not work here
+    std::shared_ptr<void> agent;  // see DataModel::start_agent
+    std::string settings;         // that its door was opened with
+    bool refused = false;         // its settings do not work here
   };
   using Key = std::uint64_t;
 
@@ -56,6 +59,8 @@ class Services final : private cluster::Listener {
   [[nodiscard]] std::expected<void, std::string> serve(Entrance& entrance, runtime::Keyspace& replica,
                                                        const Keyspace& config);
   void follow(const cluster::KeyspaceRow& row);
+  void tend_agent(Entrance& entrance);
+  void watch_nodes();
   void stop(Serving& serving, std::function<void()> done);
   void forget_dropped();
 

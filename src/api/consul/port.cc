@@ -159,13 +159,8 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
     }
   }
 
-  // The log removes such a token too, but its time stands still while there is no leader.
   void refuse_expired_token() {
-    if (!request_.caller) return;
-    const model::Directory& directory = backend().model().directory();
-    const std::string* accessor = model::find(directory.secrets, request_.caller->secret);
-    const Duration expires = accessor != nullptr ? directory.tokens.at(*accessor).expires : 0s;
-    if (expires != 0s && expires < wall_time()) fail(403, "ACL not found");
+    if (request_.caller && port_.agent_.has_expired(request_.caller->secret)) fail(403, "ACL not found");
   }
 
   void carry_out(const Reply& reply) { send(reply); }

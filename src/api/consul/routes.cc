@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "api/consul/text.h"
+
 namespace quorate::api::consul {
 namespace {
 
@@ -93,6 +95,13 @@ bool allows(const Route& route, std::string_view method) {
 }
 
 }  // namespace
+
+bool Agent::has_expired(const std::string& secret) const {
+  const model::Directory& directory = state().directory();
+  const std::string* accessor = model::find(directory.secrets, secret);
+  const Duration expires = accessor != nullptr ? directory.tokens.at(*accessor).expires : 0s;
+  return expires != 0s && expires < wall_time();
+}
 
 void Agent::require_own(std::string_view datacenter) const {
   if (!datacenter.empty() && datacenter != settings.datacenter) fail(500, "No path to datacenter");

@@ -16,6 +16,8 @@ struct Agent {  // what endpoints work with; it outlives their plans
   [[nodiscard]] const model::ConsulModel& state() const { return backend.model(); }
   [[nodiscard]] const model::Catalog& catalog() const { return state().catalog(); }
   void require_own(std::string_view datacenter) const;  // or none
+  // The log removes such a token too, but its time stands still while there is no leader.
+  [[nodiscard]] bool has_expired(const std::string& secret) const;
 };
 
 struct Route {

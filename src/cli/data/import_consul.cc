@@ -101,9 +101,10 @@ void add_consul_import(Command& command) {
       ->type_name("SECRET");
 }
 
-int save_consul_snapshot(const Command& command, const std::string& token, const std::string& path) {
+int save_consul_snapshot(const Command& command, const std::string& model, const std::string& token,
+                         const std::string& path) {
   const std::string all =
-      Agents(command, token)
+      Agents(command, token, model)
           .ask({.method = "GET", .target = "/v1/snapshot", .wait = 1h, .most_bytes = SIZE_MAX})
           .body;
   const std::size_t rows = all.size() - std::min<std::size_t>(all.size(), storage::seal_bytes);

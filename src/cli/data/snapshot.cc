@@ -1,8 +1,10 @@
+#include <CLI/App.hpp>
 #include <CLI/Validators.hpp>
 #include <fmt/format.h>
 
 #include "cli/data/import_consul.h"
 #include "cli/data/new_file.h"
+#include "cli/data/redis_snapshot.h"
 #include "cli/data/snapshot_files.h"
 #include "cli/data/whole_cluster.h"
 #include "cli/text/printers.h"
@@ -91,10 +93,14 @@ EXAMPLES
   std::vector<std::string> logins;
   auto& save_app = command.sub("save", "Save a snapshot.", [&] {
     if (all) return save_cluster(command, path, logins);
-    return model == "consul" ? save_consul_snapshot(command, token, path) : save(command, path);
+    if (model == "redis") return save_redis_snapshot(command, path);
+    return model == "consul" || model == "ethereum" ? save_consul_snapshot(command, model, token, path)
+                                                    : save(command, path);
   });
-  save_app.add_option("--model", model, "of the keyspace (etcd)")->check(CLI::IsMember({"etcd", "consul"}));
-  save_app.add_option("--token", token, "with --model consul: an ACL token")->envname("CONSUL_HTTP_TOKEN");
+  save_app.add_option("--model", model, "of the keyspace (etcd)")
+      ->check(CLI::IsMember({"etcd", "consul", "redis", "ethereum"}));
+  save_app.add_option("--token", token, "with --model consul: an ACL token; with ethereum: the admin_token")
+      ->envname("CONSUL_HTTP_TOKEN");
   auto* of_all = save_app.add_flag("--all", all, "every keyspace of the cluster, into a new directory");
   save_app.add_option("--login", logins, "with --all: the user of one keyspace, or its token; repeatable")
       ->allow_extra_args(false)

@@ -33,8 +33,7 @@ void save_keyspace(const Command& command, const quoratepb::PoolKeyspace& keyspa
                                 fmt::format("{}", fmt::join(keyspace.addresses(), ","))};
   std::ranges::copy(command.words_of_connection(keyspace.tls()), std::back_inserter(args));
   if (!znodes && keyspace.model() != "etcd") args.insert(args.end(), {"--model", keyspace.model()});
-  if (!user.empty())
-    args.insert(args.end(), {znodes || keyspace.model() == "etcd" ? "--user" : "--token", user});
+  if (!user.empty()) args.insert(args.end(), {keyspace.model() == "consul" ? "--token" : "--user", user});
   if ((znodes ? zookeeper_nodes : snapshot)(std::move(args)) == kOk) return;
   throw Failure{
       kError,

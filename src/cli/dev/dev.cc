@@ -25,6 +25,7 @@
 #include "cli/dev/dev_probe.h"
 #include "cli/dev/dev_processes.h"
 #include "cli/help/help.h"
+#include "cli/ledger/ledger.h"
 #include "cli/server_verbs.h"
 #include "cli/text/text.h"
 #include "registry/registry.h"
@@ -57,6 +58,8 @@ EXAMPLES
   quorate dev --nodes 3 --protocol paxos --data with-paxos
   quorate dev --model zookeeper --data zk
   quorate dev --model consul --data services
+  quorate dev --model redis --data sessions
+  quorate dev --model ethereum --protocol pbft --data ledger
   quorate dev --tls --data with-tls --port 4379)";
 
 struct Status {
@@ -207,11 +210,16 @@ class Dev {
     if (plan_.model == "zookeeper") {
       fmt::print("try\n  {}{} znode create /greeting hello\n  zkCli.sh -server {} get /greeting\n\n",
                  program_as_typed(), where, plan_.endpoints());
+    } else if (plan_.model == "redis") {
+      fmt::print("try\n  redis-cli -p {}{} set greeting hello\n\n", plan_.nodes.front().client,
+                 plan_.tls ? " --tls --cacert " + plan_.certificate() : "");
     } else if (plan_.model == "consul") {
       fmt::print(
           "try\n  {}{} service register --name web --port 8080\n  dig @127.0.0.1 -p {} web.service.consul "
           "SRV\n\n",
           program_as_typed(), where, plan_.nodes.front().dns);
+    } else if (plan_.model == "ethereum") {
+      fmt::print("{}", ledger_introduction(program_as_typed() + where));
     } else {
       fmt::print("try\n  {}{} put greeting hello\n  ETCDCTL_API=3 etcdctl{} get greeting\n\n",
                  program_as_typed(), where, where);
@@ -356,8 +364,8 @@ int dev(std::vector<std::string> args) {
       ->type_name("NAME");
   app.add_option("--data", options.directory, "data directory (data)")->type_name("DIR");
   app.add_option("--port", options.port,
-                 "the first client port, P (2379; ZooKeeper's 2181, Consul's 8500); the others follow at "
-                 "P+20000 and P+30000, or where a port is free")
+                 "the first client port, P (2379; ZooKeeper's 2181, Consul's 8500, Redis's 6379, Ethereum's "
+                 "8545); the others follow at P+20000 and P+30000, or where a port is free")
       ->check(CLI::Range(1, 65535))
       ->type_name("P");
   app.add_option("--dns-port", options.dns_port, "with --model consul: the first port for DNS (8600)")

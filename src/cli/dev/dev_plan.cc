@@ -20,6 +20,8 @@
 #include <unistd.h>
 
 #include "registry/registry.h"
+#include "server/config/config.h"
+#include "server/process/cores.h"
 
 namespace quorate::cli {
 namespace {
@@ -119,7 +121,10 @@ std::expected<DevPlan, std::string> read_cluster_file(const std::string& directo
 }
 
 std::uint16_t usual_port(const std::string& model) {
-  return model == "zookeeper" ? 2181 : model == "consul" ? 8500 : 2379;
+  if (model == "zookeeper") return 2181;
+  if (model == "consul") return 8500;
+  if (model == "redis") return 6379;
+  return model == "ethereum" ? 8545 : 2379;
 }
 
 std::string lock_file(const std::string& directory) { return directory + "/dev.lock"; }
@@ -268,15 +273,19 @@ std::string node_configuration(const DevPlan& plan, const DevNode& node) {
   const std::string peer_tls = plan.tls ? "\n[node.tls]\n" + certificate : "";
   const std::string client_tls =
       plan.tls ? "\n[keyspace.tls]\n" + certificate + "require_certificate = false\n" : "";
+  // The nodes share this machine, and more threads than cores are slower.
+  const std::size_t cores = std::clamp<std::size_t>(
+      server::allowed_cores() / std::max<std::size_t>(plan.nodes.size(), 1), 1, server::most_cores);
   const std::string dns =
       node.dns == 0 ? "" : fmt::format("\n[keyspace.consul]\nlisten_dns = \"{}\"\n", local(node.dns));
+  const char* ledger = plan.model == "ethereum" ? "\n[keyspace.ethereum]\ndevelopment = true\n" : "";
   return fmt::format(
       "# Written by `quorate dev`, anew at every start. One node by itself: quorate serve --config THIS "
       "FILE\n"
-      "cluster = \"dev\"\n\n[node]\nid = {}\ndata = {}\npeers = [{}]\nhost = \"127.0.0.{}\"\n{}\n"
+      "cluster = \"dev\"\n\n[node]\nid = {}\ndata = {}\npeers = [{}]\nhost = \"127.0.0.{}\"\ncores = {}\n{}\n"
       "[[keyspace]]\nname = \"default\"\nprotocol = \"{}\"\nmodel = \"{}\"\nlisten = \"{}\"\n{}",
-      node.id, quoted(node.data), peers, node.id, peer_tls, plan.protocol, plan.model, local(node.client),
-      (plan.verifiable ? "verifiable = true\n" : "") + client_tls + dns);
+      node.id, quoted(node.data), peers, node.id, cores, peer_tls, plan.protocol, plan.model,
+      local(node.client), (plan.verifiable ? "verifiable = true\n" : "") + client_tls + dns + ledger);
 }
 
 }  // namespace quorate::cli

@@ -5,6 +5,8 @@
 #include <string>
 
 #include "cli/dev/consul_probe.h"
+#include "cli/dev/redis_probe.h"
+#include "cli/ledger/ledger.h"
 #include "client/client.h"
 #include "client/etcd.h"
 #include "client/zookeeper.h"
@@ -59,8 +61,10 @@ class ZookeeperProbe final : public DevProbe {
 std::unique_ptr<DevProbe> make_probe(const DevPlan& plan, const DevNode& node,
                                      const std::shared_ptr<tls::Context>& tls) {
   if (plan.model == "consul") return make_consul_probe(plan, node);
+  if (plan.model == "ethereum") return make_ledger_probe(plan, node);
   auto endpoint = client::parse_endpoint("127.0.0.1:" + std::to_string(node.client)).value();
   endpoint.tls = tls;
+  if (plan.model == "redis") return make_redis_probe(std::move(endpoint));
   if (plan.model == "zookeeper") return std::make_unique<ZookeeperProbe>(std::move(endpoint), node.id);
   return std::make_unique<EtcdProbe>(std::move(endpoint));
 }

@@ -25,7 +25,7 @@ class LedgerProbe final : public DevProbe {
 
   // A node counts as up once it has the genesis.
   std::optional<Sighting> ask() override try {
-    const auto answer = api::checks::fetch(request_, tls_, 200ms, 400ms);
+    const auto answer = api::checks::fetch(request_, {tls_, 200ms, 400ms, 1U << 20U});
     if (!answer) return std::nullopt;
     const auto status = boost::json::parse(answer->body).at("result");
     const auto& log = status.at("log");

@@ -8,6 +8,7 @@
 #include "cli/server_verbs.h"
 #include "server/config/keyspace_text.h"
 #include "server/config/reachable.h"
+#include "server/consul/consul_client.h"
 #include "server/process/logging.h"
 #include "server/process/ownership.h"
 #include "server/server.h"
@@ -55,6 +56,9 @@ struct JoinFlags {
     app.add_option("--peer-port", pool.peer_port, "for other nodes (2380)")
         ->check(CLI::Range(1, 65535))
         ->type_name("PORT");
+    app.add_option("--cores", config.cores, "threads for keyspaces, at most (the cores that it may use)")
+        ->check(CLI::Range(std::size_t{1}, server::most_cores))
+        ->type_name("N");
     app.add_option("--rebuild-after", rebuild_after,
                    "a dead node's replicas are built elsewhere (5m); 0: never")
         ->type_name("TIME");
@@ -70,6 +74,10 @@ struct JoinFlags {
               {"--peer-trusted-ca-file", &peers.ca, "the CA of the nodes"}});
     together({{"--cert-file", &pool.certificate, "for clients (the file that the keyspace names)"},
               {"--key-file", &pool.key, "its key"}});
+    app.add_option("--services", pool.services, "Consul's service files, or a directory of them; repeatable")
+        ->type_name("[KEYSPACE=]PATH");
+    app.add_option("--node-meta", pool.node_meta, "of this node in Consul's catalog; repeatable")
+        ->type_name("KEY=VALUE");
     app.add_option("--log-format", log_format, "text, or json")->check(CLI::IsMember({"text", "json"}));
     app.add_option("--log-level", config.log_level, "debug, info, warn or error")
         ->check(CLI::IsMember({"debug", "info", "warn", "error"}));
@@ -89,6 +97,8 @@ struct JoinFlags {
     if (!host.empty() && (server::is_wildcard(host) || !net::parse_address(net::to_string({host, 1}))))
       throw Failure{0,
                     "--host must be a name or an address at which others reach this machine, without a port"};
+    if (const std::string why = server::agent_flags_objection(config.pool); !why.empty())
+      throw Failure{0, why};
     peers.names = {"--peer-cert-file", "--peer-key-file", "--peer-trusted-ca-file"};
     if (!peers.certificate.empty()) config.peer_tls = peers;
   }

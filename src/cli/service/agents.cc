@@ -29,25 +29,31 @@ std::expected<api::checks::HttpResponse, api::checks::Unanswered> HttpServer::as
   if (!url) throw Failure{kBadArguments, name() + ": " + url.error()};
   if (file) url->place.host = endpoint_.host;  // which the certificate names
   api::checks::HttpRequest request{call.method, std::move(*url), {}, call.body};
-  if (!call.token.empty()) request.headers.emplace_back("X-Consul-Token", call.token);
+  if (!call.token.empty() && call.as_bearer)
+    request.headers.emplace_back("Authorization", "Bearer " + call.token);
+  if (!call.token.empty() && !call.as_bearer) request.headers.emplace_back("X-Consul-Token", call.token);
   return api::checks::fetch(request, {endpoint_.tls, dial_timeout, timeout + call.wait + call.wait / 16,
                                       call.most_bytes, endpoint_.path});
 }
 
-Agents::Agents(const Command& command, std::string token)
+Agents::Agents(const Command& command, std::string token, std::string model)
     : token_(std::move(token)),
+      model_(std::move(model)),
       dial_timeout_(command.options({}).dial_timeout),
       timeout_(command.patience()) {
   if (!command.user_and_password().empty())
-    throw Failure{kBadArguments, "Consul's model has tokens, and no users: use --token instead of --user"};
-  const char* usual = std::getenv("CONSUL_HTTP_ADDR");
+    throw Failure{kBadArguments,
+                  (model_ == "consul" ? "Consul" : "Ethereum") +
+                      std::string("'s model has tokens, and no users: use --token instead of --user")};
+  const char* usual = model_ == "consul" ? std::getenv("CONSUL_HTTP_ADDR") : nullptr;
   const bool from_environment = usual != nullptr && *usual != '\0' && !command.endpoints_chosen();
-  for (auto& endpoint : from_environment ? command.endpoints(usual) : command.endpoints_of("consul"))
+  for (auto& endpoint : from_environment ? command.endpoints(usual) : command.endpoints_of(model_))
     servers_.emplace_back(std::move(endpoint));
 }
 
 std::expected<Agents::Answer, api::checks::Unanswered> Agents::ask_current(AgentCall call) const {
   if (call.token.empty()) call.token = token_;
+  call.as_bearer = model_ != "consul";
   auto answer = servers_[current_].ask(call, dial_timeout_, timeout_);
   if (!answer) answer.error().why = current() + ": " + answer.error().why;
   return answer;
@@ -65,7 +71,7 @@ Agents::Answer Agents::ask(const AgentCall& call) {
                     answer.error().why + ". It may have been done; 'quorate service list' shows that."};
     reasons += "\n  " + answer.error().why;
   }
-  throw Failure{kError, "No node answers. 'quorate dev --model consul' starts some." + reasons};
+  throw Failure{kError, "No node answers. 'quorate dev --model " + model_ + "' starts some." + reasons};
 }
 
 Failure Agents::refusal(const Answer& answer) const {

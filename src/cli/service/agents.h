@@ -1,4 +1,5 @@
-// Servers of HTTP/1.1 as a verb talks to them: one, and the nodes of a keyspace with Consul's model.
+// Servers of HTTP/1.1 as a verb talks to them: one, and the nodes of a keyspace with Consul's or Ethereum's
+// model.
 #pragma once
 
 #include <cstddef>
@@ -18,6 +19,7 @@ struct AgentCall {
   std::string token = {};                // empty: that of the command line
   Duration wait{};                       // of a blocking query
   std::size_t most_bytes = 256U << 20U;  // of the answer
+  bool as_bearer = false;                // how the token is shown; else as Consul takes it
 };
 
 class HttpServer {
@@ -37,7 +39,7 @@ class Agents {
  public:
   using Answer = api::checks::HttpResponse;
 
-  Agents(const Command& command, std::string token);
+  Agents(const Command& command, std::string token, std::string model = "consul");
 
   [[nodiscard]] std::size_t size() const { return servers_.size(); }
   [[nodiscard]] const std::string& current() const { return servers_[current_].name(); }
@@ -53,6 +55,7 @@ class Agents {
   std::vector<HttpServer> servers_;
   std::size_t current_ = 0;
   std::string token_;
+  std::string model_;
   Duration dial_timeout_;
   Duration timeout_;
 };

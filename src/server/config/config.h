@@ -14,6 +14,7 @@
 #include "api/zookeeper/tuning.h"
 #include "core/ids.h"
 #include "core/node_info.h"
+#include "core/one_line.h"
 #include "core/time.h"
 #include "net/address.h"
 #include "tls/context.h"
@@ -69,7 +70,8 @@ struct TokenKeys {
   std::vector<std::string> unknown{};  // options, for a warning
 };
 
-struct Consul;  // server/consul/consul_config.h
+struct Consul;    // server/consul/consul_config.h
+struct Ethereum;  // server/ethereum/ethereum_config.h
 
 struct Keyspace {
   std::string name;
@@ -117,6 +119,8 @@ struct Keyspace {
   std::shared_ptr<const Consul> consul;       // of a keyspace with that model
   bool verifiable = false;                    // it begins a log that outsiders can verify ...
   std::uint64_t verifiable_keep = 4'000'000;  // ... and keeps so many entries of it; 0: all
+  std::shared_ptr<const Ethereum> ethereum;   // of a keyspace with that model
+  bool resting_clock = false;                 // under a Byzantine protocol: replica::Config
 };
 
 struct Pooling {  // a node's part in a pool
@@ -129,6 +133,8 @@ struct Pooling {  // a node's part in a pool
   std::uint16_t peer_port = 2380;
   std::string certificate;  // for clients
   std::string key;
+  std::vector<std::string> services;  // for keyspaces with Consul's model, as the flags have them
+  std::vector<std::string> node_meta;
 };
 
 struct Config {
@@ -160,6 +166,7 @@ struct Config {
   bool zoo_cfg = false;                              // read from one
   std::shared_ptr<const net::Secrets> peer_secrets;  // (quorum.auth.*) for logins between servers
   Pooling pool;
+  std::size_t cores = 0;  // reactors at most; 0: as many as this process may use
 };
 
 // From the cluster's name and first members, the same at every node.
@@ -167,14 +174,12 @@ struct Config {
 // From a node's peer URLs, in any order, and the cluster's name; for clusters configured by etcd's flags.
 [[nodiscard]] NodeId node_id(const std::string& cluster, std::vector<std::string> peer_urls);
 
-// A message that quotes what people wrote, without what would break its line.
-[[nodiscard]] std::string one_line(const std::string& message);
-
 // As etcd takes it: 0 is its default of 2 GiB, a negative number no bound at all.
 [[nodiscard]] constexpr std::uint64_t quota_of(std::int64_t backend_bytes) {
   if (backend_bytes == 0) return std::uint64_t{2} << 30U;
   return backend_bytes < 0 ? 0 : static_cast<std::uint64_t>(backend_bytes);
 }
+inline constexpr std::size_t most_cores = 256;
 // One request is one message between nodes, which is bounded (net::PeersConfig::max_frame_bytes).
 inline constexpr std::uint64_t largest_request_bytes = 32U << 20U;
 

@@ -16,6 +16,8 @@
 #include "server/config/zookeeper/zoo_cfg.h"
 #include "server/config/zookeeper/zoo_security.h"
 #include "server/consul/consul_config.h"
+#include "server/ethereum/ethereum_config.h"
+#include "server/redis/redis_config.h"
 
 namespace quorate::server {
 namespace {
@@ -126,6 +128,7 @@ void read_node(Section& section, Config& config) {
   config.log_directory = section.text("log", "");
   config.repair = section.choice("repair", "auto", {"auto", "refuse"}) == "auto";
   config.memory_bytes = section.bytes("memory", 0, 32U << 20U);
+  config.cores = section.number("cores", 0, 1, most_cores);
   config.pool.zone = section.text("zone", "");
   if (!config.pool.zone.empty() && !is_node_name(config.pool.zone))
     section.fail(*section.find("zone"), "zone", "must be at most 64 letters, digits, '-', '_' and '.'");
@@ -245,6 +248,7 @@ Keyspace read_keyspace(Section& section, const KnownNames& known) {
   keyspace.audit_period = section.duration("audit_period", 0s, 0s, 100'000h);
   keyspace.audit_at_start = section.flag("audit_at_start", false);
   keyspace.strict_reconfiguration = section.flag("strict_reconfiguration", true);
+  keyspace.resting_clock = section.flag("resting_clock", false);
   keyspace.verifiable = section.flag("verifiable", false);
   keyspace.verifiable_keep = section.number("verifiable_keep", keyspace.verifiable_keep, 0, INT64_MAX);
   if (auto table = section.table("options")) {
@@ -256,6 +260,8 @@ Keyspace read_keyspace(Section& section, const KnownNames& known) {
   read_users(section, keyspace);
   read_client_limits(section, keyspace);
   keyspace.consul = read_consul(section, keyspace);
+  check_redis(section, keyspace);
+  keyspace.ethereum = read_ethereum(section, keyspace);
   if (keyspace.client_urls.empty()) {
     for (const auto& address : keyspace.listen) keyspace.client_urls.push_back(net::to_url(address));
   }

@@ -7,6 +7,7 @@
 
 #include "cluster/names.h"
 #include "server/config/section.h"
+#include "server/consul/consul_config.h"
 
 namespace quorate::server {
 namespace {
@@ -113,12 +114,12 @@ std::expected<void, std::string> put_setting(toml::table& table, const std::stri
   if (std::ranges::count(of_the_node, key) != 0)
     return std::unexpected("'" + key + "' is no setting of a pool's keyspace");
   const std::string value = trimmed(setting.substr(equals + 1));
-  const std::size_t dot = key.find('.');
   toml::table* into = &table;
-  if (dot != std::string::npos)
-    into = table.emplace<toml::table>(key.substr(0, dot)).first->second.as_table();
-  if (into == nullptr) return std::unexpected("'" + one_line(key.substr(0, dot)) + "' is no table");
-  const std::string last = dot == std::string::npos ? key : key.substr(dot + 1);
+  std::string last = key;
+  for (std::size_t dot = 0; (dot = last.find('.')) != std::string::npos; last.erase(0, dot + 1)) {
+    into = into->emplace<toml::table>(last.substr(0, dot)).first->second.as_table();
+    if (into == nullptr) return std::unexpected("'" + one_line(last.substr(0, dot)) + "' is no table");
+  }
   try {
     auto parsed = toml::parse("value = " + value);
     if (parsed.size() != 1) return std::unexpected("the value of '" + one_line(key) + "' must be one line");
@@ -130,10 +131,6 @@ std::expected<void, std::string> put_setting(toml::table& table, const std::stri
 }
 
 }  // namespace
-
-bool is_loopback(const std::string& host) {
-  return host == "localhost" || host == "::1" || host.starts_with("127.");
-}
 
 bool is_node_name(const std::string& name) { return cluster::is_plain_name(name, "-_."); }
 
@@ -153,7 +150,8 @@ PoolHost pool_host(const Config& node) {
 }
 
 bool runs_pool(const Keyspace& keyspace, const Config& node) {
-  const auto first = std::ranges::find(node.keyspaces, "etcd", &Keyspace::model);
+  auto first = std::ranges::find(node.keyspaces, "etcd", &Keyspace::model);
+  if (first == node.keyspaces.end()) first = std::ranges::find(node.keyspaces, "consul", &Keyspace::model);
   return keyspace.runs_pool || (first != node.keyspaces.end() && first->name == keyspace.name);
 }
 
@@ -161,7 +159,8 @@ std::string text_of(const Keyspace& keyspace, const Config& node) {
   toml::table table = keyspace.table.empty() ? table_of_flags(keyspace) : toml::parse(keyspace.table);
   for (const char* key : of_the_node) table.erase(key);
   table.erase("tls");
-  table.erase("consul");  // it never moves, and has secrets
+  table.erase("ethereum");  // it never moves, and has secrets
+  if (keyspace.consul) table.insert_or_assign("consul", toml::parse(consul_for_agents(keyspace)));
   if (serves_tls(keyspace)) table.insert("tls", tls_table(*keyspace.tls));
   const auto is_local = [](const net::Address& address) {
     return !address.path.empty() || is_loopback(address.host);
@@ -176,7 +175,7 @@ std::expected<std::string, std::string> text_of(const std::vector<std::string>& 
                                                 const std::string& model, const Keyspace& like) {
   toml::table table{{"heartbeat", in_units(like.heartbeat)},
                     {"election_timeout", in_units(like.election_timeout)}};
-  if (model == "etcd") table.insert("quota", "2GiB");
+  if (model == "etcd" || model == "redis") table.insert("quota", "2GiB");
   if (serves_tls(like)) table.insert("tls", tls_table(*like.tls));
   if (serves_tls(like) && like.tls->verify && !like.users_by_certificate) table.insert(anonymous_key, true);
   for (const auto& setting : given) {
@@ -196,9 +195,7 @@ std::expected<Keyspace, std::string> keyspace_of(const KeyspaceText& told, const
     return std::unexpected("its settings are not TOML: " + one_line(std::string(error.description())));
   }
   const PoolHost host = pool_host(node);
-  // A service that is registered at an agent must not end up at another.
-  const bool hidden =
-      told.model == "consul" || (table[loopback_key].value_or(false) && !is_loopback(host.listens));
+  const bool hidden = table[loopback_key].value_or(false) && !is_loopback(host.listens);
   const bool admin = table[admin_key].value_or(false);
   const bool anonymous = table[anonymous_key].value_or(false);
   for (const char* key : {loopback_key, admin_key, anonymous_key}) table.erase(key);
@@ -220,12 +217,15 @@ std::expected<Keyspace, std::string> keyspace_of(const KeyspaceText& told, const
   keyspace->hidden = hidden;
   keyspace->runs_pool = admin;
   if (anonymous) keyspace->users_by_certificate = false;
+  if (!keyspace->consul) return keyspace;
+  if (auto settled = settle_agent(*keyspace, node.pool); !settled) return std::unexpected(settled.error());
   return keyspace;
 }
 
 std::string why_unmovable(const Keyspace& keyspace) {
   if (keyspace.zookeeper.reconfig) return "ZooKeeper's clients change its members (reconfig)";
-  if (keyspace.consul) return "each of its nodes is an agent, with services and checks of its own";
+  if (keyspace.consul) return "only its servers' files have its tokens and its settings";
+  if (keyspace.ethereum) return "each of its nodes has a pool of transactions and filters of its own";
   return {};
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "net/seeds.h"
 #include "server/config/config.h"
 
 namespace quorate::server {
@@ -31,8 +32,8 @@ struct KeyspaceText {
                                                                const std::vector<std::string>& protocols,
                                                                const std::vector<std::string>& models);
 
-// One keyspace lets its root run the pool: the first of the file whose model is etcd's. The others may have
-// no users.
+// One keyspace lets its root run the pool: the first of the file whose model is etcd's, or else Consul's. The
+// others may have no users.
 [[nodiscard]] bool runs_pool(const Keyspace& keyspace, const Config& node);
 
 // Why a pool can not choose its members; empty if it can.
@@ -44,7 +45,7 @@ struct PoolHost {
   std::string advertised;
 };
 [[nodiscard]] PoolHost pool_host(const Config& node);
-[[nodiscard]] bool is_loopback(const std::string& host);
+using net::is_loopback;
 [[nodiscard]] bool is_node_name(const std::string& name);  // or that of a zone
 
 }  // namespace quorate::server

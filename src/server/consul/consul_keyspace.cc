@@ -8,7 +8,6 @@
 #include "api/consul/definitions.h"
 #include "api/consul/port.h"
 #include "api/etcd/metrics.h"
-#include "api/etcd/process_metrics.h"
 #include "api/xds/ads.h"
 #include "replica/state_inspection.h"
 #include "server/consul/consul_checks.h"
@@ -115,7 +114,7 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
   explicit ConsulKeyspace(const Served& served)
       : served_(served),
         config_(*served.config.consul),
-        io_(served.node.context()),
+        io_(served.io()),
         join_(join_of(served.node, served.node_config, served.config, true)),
         ads_(io_, model(),
              {config_.domain,
@@ -259,7 +258,7 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
         std::make_unique<replica::StateInspection>(model().inspection()));
   }
 
-  api::consul::Standing standing() const override { return standing_of(served_, port_.agent().catalog()); }
+  api::consul::Standing standing() const override { return standing_of(served_, &port_.agent().catalog()); }
   void change_server(const api::consul::ServerChange& change, api::consul::ServerChanged done) override {
     server::change_server(served_, change, std::move(done));
   }
@@ -268,15 +267,6 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
     const auto put = [&out](const char* name, const char* type, const char* help, std::uint64_t value) {
       api::etcd::write_metric(out, name, type, help, static_cast<double>(value));
     };
-    // The alerts and the dashboard know a member of any keyspace by the first five.
-    const auto status = served_.keyspace.status();
-    put("etcd_server_has_leader", "gauge", "1 if a leader is known.", !status.leader.none());
-    put("etcd_server_is_leader", "gauge", "1 if this member leads.", status.is_leader);
-    put("quorate_rejoining", "gauge",
-        "1 while this member recovers the entries of its damaged log from other members.", status.rejoining);
-    put("etcd_server_leader_changes_seen_total", "counter", "Leader changes seen since the start.",
-        leader_changes_);
-    put("etcd_server_proposals_pending", "gauge", "Operations without an outcome.", status.pending);
     const auto& state = port_.agent().state();
     const auto counts = port_.counts();
     put("quorate_consul_nodes", "gauge", "Nodes in the catalog.", state.catalog().hosts().size());
@@ -293,8 +283,7 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
     put("quorate_consul_blocking_queries", "gauge", "Reads that wait for a change.", counts.blocked);
     put("quorate_consul_dns_queries_total", "counter", "DNS queries.", dns_ ? dns_->queries() : 0);
     put("quorate_consul_xds_streams", "gauge", "Open streams of xDS.", ads_.streams());
-    write_node_metrics(out, served_.node, served_.keyspace, served_.pool);
-    api::etcd::write_process_metrics(out);
+    write_member_metrics(out, served_, leader_changes_);
   }
 
   const Served served_;

@@ -64,8 +64,11 @@ class ConsulPoolCalls final : public http::Handler, private http::CallHost {
           "this port does not run the pool: ask at the first etcd keyspace of the configuration, or else at "
           "its first one with Consul's model"};
     }
+    // By this replica's state, however old: the pool must be mended when this keyspace has no quorum.
     const auto may = agent_.state().authorizer(agent_.settings.caller(call.header("token")));
-    if (call.method().path == log_in || (may && may->writes(models::consul::Resource::acl))) return {};
+    const bool manages = may && may->writes(models::consul::Resource::acl) &&
+                         !agent_.has_expired(std::string(call.header("token")));
+    if (call.method().path == log_in || manages) return {};
     return {http::Code::permission_denied, "the pool takes a management token: --user root:SECRET"};
   }
   void started(const http::Method&) override {}

@@ -74,7 +74,7 @@ const char* words_for(replica::Failure failure) {
 
 }  // namespace
 
-api::consul::Standing standing_of(const Served& served, const models::consul::Catalog& catalog) {
+api::consul::Standing standing_of(const Served& served, const models::consul::Catalog* catalog) {
   const auto status = served.keyspace.status();
   api::consul::Standing standing{{},
                                  status.leader.none() ? NodeId() : served.node.node_of(status.leader),
@@ -84,7 +84,7 @@ api::consul::Standing standing_of(const Served& served, const models::consul::Ca
     const std::string id = server_id(served, member);
     net::Address place = place_of(served, member);
     // A seat has no address of its own.
-    const auto* host = served.keyspace.seated() ? catalog.host_with_id(id) : nullptr;
+    const auto* host = served.keyspace.seated() && catalog != nullptr ? catalog->host_with_id(id) : nullptr;
     if (const auto* server = host != nullptr ? host->service(models::consul::server_service) : nullptr)
       place = {server->address(), server->service.port};
     standing.servers.push_back(

@@ -6,7 +6,9 @@
 
 namespace quorate::server {
 
-[[nodiscard]] api::consul::Standing standing_of(const Served& served, const models::consul::Catalog& catalog);
+// The ids are those of nodes. A catalog tells where the seats of a pool are reached.
+[[nodiscard]] api::consul::Standing standing_of(const Served& served,
+                                                const models::consul::Catalog* catalog = nullptr);
 void change_server(const Served& served, const api::consul::ServerChange& change,
                    api::consul::ServerChanged done);
 

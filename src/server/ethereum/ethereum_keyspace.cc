@@ -6,7 +6,6 @@
 #include <spdlog/spdlog.h>
 
 #include "api/etcd/metrics.h"
-#include "api/etcd/process_metrics.h"
 #include "api/ethereum/genesis_file.h"
 #include "api/ethereum/port.h"
 #include "replica/state_inspection.h"
@@ -41,8 +40,8 @@ class EthereumKeyspace final : public Service, private rpc::Backend, private htt
       : served_(served),
         config_(*served.config.ethereum),
         access_(rules()),
-        port_(served.node.context(), *this, {served.config.name, config_.admin_token, config_.development},
-              rules(), *this),
+        port_(served.io(), *this, {served.config.name, config_.admin_token, config_.development}, rules(),
+              *this),
         listeners_(served) {
     port_.backlog->limit = served.answer_bytes;
   }
@@ -162,15 +161,6 @@ class EthereumKeyspace final : public Service, private rpc::Backend, private htt
     const auto put = [&out](const char* name, const char* type, const char* help, std::uint64_t value) {
       api::etcd::write_metric(out, name, type, help, static_cast<double>(value));
     };
-    // The alerts and the dashboard know a member of any keyspace by the first five.
-    const auto status = served_.keyspace.status();
-    put("etcd_server_has_leader", "gauge", "1 if a leader is known.", !status.leader.none());
-    put("etcd_server_is_leader", "gauge", "1 if this member leads.", status.is_leader);
-    put("quorate_rejoining", "gauge",
-        "1 while this member recovers the entries of its damaged log from other members.", status.rejoining);
-    put("etcd_server_leader_changes_seen_total", "counter", "Leader changes seen since the start.",
-        leader_changes_);
-    put("etcd_server_proposals_pending", "gauge", "Operations without an outcome.", status.pending);
     const ledger::Pool& pool = port_.sequencer().pool();
     put("quorate_ledger_block", "gauge", "The number of the latest block.",
         model().head() ? model().head()->header.number : 0);
@@ -181,8 +171,7 @@ class EthereumKeyspace final : public Service, private rpc::Backend, private htt
         "Transactions in this node's pool that wait for an earlier nonce.", pool.waiting());
     put("quorate_ledger_requests_total", "counter", "Messages of JSON-RPC; a batch counts once.",
         port_.messages());
-    write_node_metrics(out, served_.node, served_.keyspace, served_.pool);
-    api::etcd::write_process_metrics(out);
+    write_member_metrics(out, served_, leader_changes_);
     return out;
   }
 

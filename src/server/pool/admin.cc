@@ -6,11 +6,12 @@
 #include <fmt/format.h>
 
 #include "cluster/rules.h"
-#include "crypto/key.h"
+#include "joining/porter.h"
 #include "net/acceptor.h"
 #include "registry/options.h"
 #include "registry/registry.h"
 #include "server/config/keyspace_text.h"
+#include "server/consul/consul_keyspace.h"
 #include "server/pool/report.h"
 #include "server/pool/setup.h"
 
@@ -33,13 +34,6 @@ std::expected<void, std::string> check_protocol(const std::string& name) {
   if ((*protocol)->faults == FaultModel::byzantine)
     return std::unexpected("a pool trusts its nodes, so its keyspaces can not run " + name);
   return {};
-}
-
-std::string new_token() {
-  std::string token;
-  for (const char byte : crypto::random_seed().substr(0, 16))
-    token += fmt::format("{:02x}", static_cast<unsigned char>(byte));
-  return token;
 }
 
 }  // namespace
@@ -87,7 +81,7 @@ Admin::Asked Admin::change_of(const Request& request) const {
     case Request::kDrain: return set_duty(request.drain(), cluster::Duty::draining);
     case Request::kResume: return set_duty(request.resume(), cluster::Duty::active);
     case Request::kRemove: return set_duty(request.remove(), cluster::Duty::leaving);
-    case Request::kToken: return cluster::SetToken{new_token(), request.token()};
+    case Request::kToken: return cluster::SetToken{joining::new_token(), request.token()};
     case Request::kDrop:
       if (const cluster::KeyspaceRow* row = pool_.atlas().keyspace_named(request.drop()))
         return cluster::Drop{row->serial};
@@ -114,7 +108,8 @@ Admin::Asked Admin::create(const quoratepb::PoolCreate& asked) const {
   const auto& rows = pool_.atlas().keyspaces();
   const auto first = std::ranges::find_if(
       rows, [](const auto& each) { return each.second.from_file && each.second.spec.model == "etcd"; });
-  const auto own = std::ranges::find(config_.keyspaces, "etcd", &Keyspace::model);
+  const auto own =
+      std::ranges::find_if(config_.keyspaces, [&](const auto& each) { return runs_pool(each, config_); });
   if (own == config_.keyspaces.end() && first == rows.end())
     return std::unexpected("this node has not heard of its pool yet");
   const auto like = own == config_.keyspaces.end() ? keyspace_of(first->second.spec, config_) : *own;
@@ -124,7 +119,9 @@ Admin::Asked Admin::create(const quoratepb::PoolCreate& asked) const {
   spec.settings = *text;
   const auto keyspace = keyspace_of(spec, config_);
   if (!keyspace) return std::unexpected(keyspace.error());
-  if (const std::string why = why_unmovable(*keyspace); !why.empty())
+  if (const std::string why = keyspace->consul ? consul_objection(*keyspace) : ""; !why.empty())
+    return std::unexpected(why);
+  if (const std::string why = keyspace->consul ? "" : why_unmovable(*keyspace); !why.empty())
     return std::unexpected("a pool can not place this keyspace: " + why + ". Put it into the configuration");
   if (auto options = registry::with_options(**registry::find(spec.protocol), keyspace->options); !options)
     return std::unexpected(options.error());
@@ -154,7 +151,7 @@ Admin::Asked Admin::amend(const quoratepb::PoolAmend& asked) const {
           amend.protocol.empty() ? std::expected<void, std::string>() : check_protocol(amend.protocol);
       !known)
     return std::unexpected(known.error());
-  if (amend.pinned != false) return amend;
+  if (amend.pinned != false || !row->from_file) return amend;
   // Other nodes have only the text.
   Config joined;
   joined.pool.host = "127.0.0.1";

@@ -6,6 +6,7 @@
 #include <spdlog/spdlog.h>
 
 #include "net/acceptor.h"
+#include "server/consul/consul_failover.h"
 #include "server/when_all.h"
 
 namespace quorate::server {
@@ -83,7 +84,7 @@ void Door::accept(Port& port) {
     }
     // A file may list addresses with TLS and without, and a listener is for one kind.
     const bool fits = own_ != nullptr && own_->has_tls() == port.address.tls;
-    if (http::Listener* listener = fits ? own_ : relayed(port)) listener->adopt(std::move(socket));
+    if (http::Listener* listener = fits ? own_ : relayed(port)) listener->take_over(std::move(socket));
     accept(port);
   });
 }
@@ -93,7 +94,7 @@ http::Listener* Door::relayed(Port& port) {
   if (port.relayed) return port.relayed.get();
   if (port.address.tls && !tls_) {
     tls::Settings settings = config_->tls.value_or(tls::Settings());
-    if (config_->model != "zookeeper") settings.alpn = http::http_protocols;
+    if (config_->model != "zookeeper" && config_->model != "redis") settings.alpn = http::http_protocols;
     auto context = tls::Context::open(tls::Side::server, std::move(settings));
     if (!context) {
       if (!std::exchange(tls_warned_, true))
@@ -107,8 +108,22 @@ http::Listener* Door::relayed(Port& port) {
   limits.shutdown_grace = std::chrono::milliseconds(300);
   port.relayed =
       std::make_unique<http::Listener>(place_.io, nobody_, limits, port.address.tls ? tls_.get() : nullptr);
-  port.relayed->speak(place_.relay.speaker(key_, holders_));
+  const http::Speaker speaker = place_.relay.speaker(key_, holders_);
+  port.relayed->speak(config_->consul ? with_consul_failover(speaker) : speaker);
   return port.relayed.get();
+}
+
+// The agent is one more client of the relay.
+boost::asio::ip::tcp::socket Door::dial_link() {
+  using Tcp = boost::asio::ip::tcp;
+  int ends[2];
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return Tcp::socket(place_.io);
+  if (!links_) {
+    links_ = std::make_unique<http::Listener>(place_.io, nobody_);
+    links_->speak(place_.relay.speaker(~key_, holders_));
+  }
+  links_->adopt(Tcp::socket(place_.io, Tcp::v4(), ends[0]));
+  return {place_.io, Tcp::v4(), ends[1]};
 }
 
 void Door::shutdown(std::function<void()> done) {

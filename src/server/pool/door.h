@@ -39,6 +39,12 @@ class Door {
   void attach(http::Listener& listener, const Keyspace& config);
   void detach(const http::Listener& listener);
 
+  // For a model whose nodes without a replica are agents. They have a link to one that serves.
+  [[nodiscard]] const Keyspace& config() const { return *config_; }  // while it is open
+  [[nodiscard]] std::uint64_t descriptors() const { return place_.descriptors; }
+  void offer_links(http::Listener* listener) { place_.relay.offer(~key_, listener); }  // null: no more
+  [[nodiscard]] boost::asio::ip::tcp::socket dial_link();  // a closed one: there are no descriptors left
+
  private:
   struct Port {
     net::Address address;
@@ -62,6 +68,7 @@ class Door {
   std::shared_ptr<tls::Context> tls_;
   Nobody nobody_;
   std::vector<std::unique_ptr<Port>> ports_;
+  std::unique_ptr<http::Listener> links_;
   boost::asio::steady_timer timer_;
   bool tls_warned_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>();

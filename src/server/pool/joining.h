@@ -1,28 +1,21 @@
 // A node that `quorate serve --join` starts: it has no keyspace of its own, and gets all from the pool.
-//
-// The file `pool.seed` in its data directory keeps what it was told when it was let in. Later starts ask
-// nobody.
 #pragma once
 
 #include <expected>
 #include <memory>
 #include <string>
 
-#include "cluster/atlas.h"
+#include "joining/applicant.h"
+#include "joining/porter.h"
 #include "runtime/data_directory.h"
 #include "server/config/config.h"
 #include "tls/context.h"
 
 namespace quorate::server {
 
-struct Joined {
-  runtime::Identity identity;
-  cluster::Delta seed;
-};
+using joining::Joined;
 
-// A node of a pool that has lost its log must not start: it would open its seats empty, and vote a second
-// time. The empty file `pool.member` tells that it was in one.
-void mark_as_pooled(const Config& config);
+[[nodiscard]] joining::Terms terms_of(const Config& config);  // for those who ask this node
 [[nodiscard]] std::expected<void, std::string> check_pooled_log(const Config& config);
 
 // Waits until the node is let in. Fills in what `config` leaves open: its host, its name, its addresses.

@@ -19,20 +19,7 @@ const char* word(const std::array<const char*, 4>& words, Enum value) {
   return words.at(std::min<std::size_t>(static_cast<std::size_t>(value), words.size() - 1));
 }
 
-using Leaders = std::map<cluster::Serial, std::pair<NodeId, cluster::Led>>;
-
-// A leader that sleeps may not know that it was replaced.
-Leaders leaders_in(const cluster::Survey::Loads& loads) {
-  Leaders leaders;
-  for (const auto& [node, load] : loads) {
-    for (const cluster::Led& led : load.led) {
-      auto& [by, known] = leaders[led.serial];
-      if (by.none() || std::pair(led.generation, led.epoch) > std::pair(known.generation, known.epoch))
-        by = node, known = led;
-    }
-  }
-  return leaders;
-}
+using cluster::Leaders;
 
 void describe(quoratepb::PoolKeyspace& to, const cluster::KeyspaceRow& row, const cluster::Atlas& atlas,
               const cluster::Survey::Loads& loads, const Leaders& leaders) {
@@ -74,7 +61,6 @@ void add_addresses(quoratepb::PoolKeyspace& to, const cluster::KeyspaceRow& row,
     if (node.duty == cluster::Duty::removed || node.machine.host.empty()) continue;
     if (of_replicas && atlas.seat_at(row, id) == nullptr) continue;
     const auto own = node.machine.listens.find(row.spec.name);
-    if (own == node.machine.listens.end() && row.spec.model == "consul") continue;
     in_order[node.number] =
         own != node.machine.listens.end()
             ? own->second

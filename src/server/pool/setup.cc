@@ -41,6 +41,8 @@ std::expected<Keyspace, std::string> keyspace_of(const cluster::Spec& spec, cons
       protocols, data_model_names());
 }
 
+bool needs_home(const Keyspace& keyspace, const Config& config) { return runs_pool(keyspace, config); }
+
 cluster::Machine machine_of(const Config& config, NodeId self, const std::string& key) {
   std::map<std::string, std::string> listens;
   for (const auto& keyspace : config.keyspaces) {
@@ -70,6 +72,7 @@ std::expected<void, std::string> add_pool(runtime::NodeConfig& node, const Confi
                             auto seat = seat_config(*keyspace, shares);
                             auto verifiable = verifiable_settings(config, *keyspace);
                             if (!verifiable) return std::unexpected(verifiable.error());
+                            if (seat) seat->stays_home = needs_home(*keyspace, config);
                             if (seat) seat->replica.verifiable = *std::move(verifiable);
                             return seat;
                           },

@@ -14,6 +14,8 @@ namespace quorate::server {
 // The keyspace of a row, as this node serves it.
 [[nodiscard]] std::expected<Keyspace, std::string> keyspace_of(const cluster::Spec& spec,
                                                                const Config& config);
+// Whether its service uses the pool, which is on the home lane.
+[[nodiscard]] bool needs_home(const Keyspace& keyspace, const Config& config);
 [[nodiscard]] cluster::Machine machine_of(const Config& config, NodeId self, const std::string& key);
 
 // `made` is set when the node opens. `config` and `shares` must outlive the node.

@@ -10,11 +10,15 @@ void Vigil::look() {
   timer_.async_wait([this, alive = std::weak_ptr(alive_)](boost::system::error_code cancelled) {
     if (!cancelled && !alive.expired()) look();
   });
-  if (!pool_.founded()) return found();
+  if (!pool_.founded()) found();
+  NodeStates nodes;
   for (const auto& [id, row] : pool_.atlas().nodes()) {
-    const bool dead = pool_.pulse().dead(id);
-    if (dead || pool_.pulse().heard_alive(id)) tell_(id, !dead);
+    nodes[id] = row.duty == cluster::Duty::removed ? NodeState::removed
+                : pool_.pulse().dead(id)           ? NodeState::dead
+                : pool_.pulse().heard_alive(id)    ? NodeState::alive
+                                                   : NodeState::unknown;
   }
+  tell_(nodes);
 }
 
 // That needs every member up, so it is tried until it works.

@@ -9,12 +9,13 @@
 
 #include "cluster/pool.h"
 #include "runtime/node.h"
+#include "server/service.h"
 
 namespace quorate::server {
 
 class Vigil {
  public:
-  using Tell = std::function<void(NodeId node, bool alive)>;
+  using Tell = std::function<void(const NodeStates& nodes)>;
   Vigil(runtime::Node& node, cluster::Pool& pool, Tell tell)
       : node_(node), pool_(pool), tell_(std::move(tell)), timer_(node.context()) {}
 

@@ -1,9 +1,9 @@
 #include "server/process/memory_budget.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <fstream>
-#include <sstream>
+
+#include "server/process/control_groups.h"
 
 namespace quorate::server {
 namespace {
@@ -14,16 +14,6 @@ std::uint64_t read_limit(const std::string& file) {
   std::uint64_t limit = 0;
   std::ifstream in(file);
   return in >> limit && limit < no_limit ? limit : 0;  // "max" is no number
-}
-
-// A group's limit holds for those below it.
-std::uint64_t tightest(const std::string& mount, std::filesystem::path group, const std::string& file) {
-  std::uint64_t least = 0;
-  for (;; group = group.parent_path()) {
-    const std::uint64_t limit = read_limit(mount + group.string() + "/" + file);
-    if (limit != 0 && (least == 0 || limit < least)) least = limit;
-    if (!group.has_relative_path()) return least;
-  }
 }
 
 }  // namespace
@@ -44,27 +34,11 @@ MemoryBudget budget_for(std::uint64_t memory, std::size_t keyspaces) {
 }
 
 std::uint64_t group_limit(const std::string& membership, const std::string& mounts) {
-  std::istringstream lines(membership);
-  std::uint64_t least = 0;
-  for (std::string line; std::getline(lines, line);) {  // number:controllers:path
-    const auto first = line.find(':');
-    const auto second = line.find(':', first + 1);
-    if (first == std::string::npos || second == std::string::npos) continue;
-    const auto controllers = "," + line.substr(first + 1, second - first - 1) + ",";
-    const bool unified = controllers == ",,";
-    if (!unified && controllers.find(",memory,") == std::string::npos) continue;
-    const std::uint64_t limit =
-        unified ? tightest(mounts, line.substr(second + 1), "memory.max")
-                : tightest(mounts + "/memory", line.substr(second + 1), "memory.limit_in_bytes");
-    if (limit != 0 && (least == 0 || limit < least)) least = limit;
-  }
-  return least;
+  return tightest_limit(membership, mounts, "memory", [](const std::string& group, bool unified) {
+    return read_limit(group + (unified ? "/memory.max" : "/memory.limit_in_bytes"));
+  });
 }
 
-std::uint64_t group_limit() {
-  std::ostringstream membership;
-  membership << std::ifstream("/proc/self/cgroup").rdbuf();
-  return group_limit(membership.str());
-}
+std::uint64_t group_limit() { return group_limit(own_groups()); }
 
 }  // namespace quorate::server

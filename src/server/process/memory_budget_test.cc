@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "server/process/cores.h"
+
 namespace quorate::server {
 namespace {
 
@@ -27,6 +29,9 @@ class Groups : public testing::Test {
   [[nodiscard]] std::uint64_t of(const std::string& membership) const {
     return group_limit(membership, root_.string());
   }
+  [[nodiscard]] std::size_t cores(const std::string& membership) const {
+    return cores_by_quota(membership, root_.string());
+  }
 
  private:
   fs::path root_;
@@ -40,6 +45,20 @@ TEST_F(Groups, TheTightestLimitUpTheTreeHolds) {
   limit("pods/one/memory.max", "134217728");
   EXPECT_EQ(of("0::/pods/one\n"), 128 * mib);
   EXPECT_EQ(of("0::/\n"), 512 * mib);
+}
+
+TEST_F(Groups, AQuotaGivesWholeCoresAndAtLeastOne) {
+  limit("pods/one/cpu.max", "max 100000");
+  EXPECT_EQ(cores("0::/pods/one\n"), 0U);
+  limit("pods/cpu.max", "350000 100000");
+  EXPECT_EQ(cores("0::/pods/one\n"), 3U);
+  limit("pods/one/cpu.max", "50000 100000");
+  EXPECT_EQ(cores("0::/pods/one\n"), 1U);
+  limit("cpu/cpu.cfs_quota_us", "-1");
+  limit("cpu/cpu.cfs_period_us", "100000");
+  EXPECT_EQ(cores("3:cpu,cpuacct:/\n"), 0U);
+  limit("cpu/cpu.cfs_quota_us", "200000");
+  EXPECT_EQ(cores("3:cpu,cpuacct:/\n"), 2U);
 }
 
 TEST_F(Groups, OfTheFirstVersionToo) {

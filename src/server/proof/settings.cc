@@ -23,6 +23,10 @@ std::string verifiable_log_in_use(runtime::Node& node) {
   for (const auto* each : node.keyspaces()) {
     if (node.keyspace(each->name())->replica().certifier().log().rows() != 0)
       return "a verifiable log in keyspace '" + each->name() + "'";
+    for (const std::string& used : node.keyspace(each->name())->replica().relies_on()) {
+      if (used == replica::learners_ability || used == replica::resting_ability)
+        return used + " in keyspace '" + each->name() + "'";
+    }
   }
   return {};
 }

@@ -69,7 +69,7 @@ api::redis::Standing RedisLogBackend::standing() const {
   const auto its = standing_of(served_);
   api::redis::Standing standing{served_.config.name,
                                 served_.keyspace.protocol_name(),
-                                served_.keyspace.self().value,
+                                served_.node.id().value,
                                 its.leader.value,
                                 its.term,
                                 served_.keyspace.replica().applied().value,

@@ -37,7 +37,7 @@ class RedisLogBackend final : public api::redis::Backend {
 
   const Served& served_;
   std::deque<LongRead> long_reads_;  // the first few take turns
-  boost::asio::steady_timer next_step_{served_.node.context()};
+  boost::asio::steady_timer next_step_{served_.io()};
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -47,7 +47,7 @@ bool members_settled(const replica::Replica::Status& status) {
 ZooEnsemble::ZooEnsemble(const Served& served)
     : served_(served),
       configured_(parse_zoo_servers(served.config.zookeeper.servers).value_or(ZooServers())),
-      timer_(served.node.context()) {
+      timer_(served.io()) {
   if (served.node_config.zoo_cfg) files_.emplace(served);
 }
 
@@ -67,7 +67,7 @@ void ZooEnsemble::start() {
 }
 
 void ZooEnsemble::look_soon() {
-  served_.node.post(while_alive([this] { lead(); }));
+  boost::asio::post(served_.io(), while_alive([this] { lead(); }));
 }
 
 std::string ZooEnsemble::text() const {
@@ -86,9 +86,8 @@ Circumstances ZooEnsemble::circumstances() const {
     now.tickets = files_->tickets();
   }
   const auto members = served_.keyspace.status().membership.members;
-  for (const auto& peer : served_.node.peers()) {
-    if (peer.connected && std::ranges::count(members, peer.id, &Member::id) != 0)
-      now.connected.push_back(server_number(peer.id));
+  for (const Member& member : members) {
+    if (served_.node.is_linked(member.id)) now.connected.push_back(server_number(member.id));
   }
   return now;
 }
@@ -199,7 +198,7 @@ void ZooEnsemble::dial_newcomers(const JobPtr& job) {
   for (const auto& [number, server] : job->wanted) {
     if (std::ranges::count(voters, number) != 0 || std::ranges::count(job->reached, number) != 0) continue;
     ++job->dialling;
-    net::dial(served_.node.context(), server.peer, dial_limit, nullptr,
+    net::dial(served_.io(), server.peer, dial_limit, nullptr,
               while_alive([this, job, dialled = number](const auto& stream) {
                 if (stream) job->reached.push_back(dialled);
                 if (--job->dialling == 0) write_list(job);

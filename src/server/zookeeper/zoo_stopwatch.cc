@@ -17,7 +17,7 @@ ZooStopwatch::ZooStopwatch(const Served& served, api::zookeeper::Port& port)
       port_(port),
       model_(static_cast<models::znode::ZnodeModel&>(served.keyspace.model())),
       proposals_(served.keyspace, port.counts.arrivals),
-      retry_(served.node.context()) {
+      retry_(served.io()) {
   model_.progress = this;
   note_replay();
 }

@@ -5,8 +5,6 @@
 
 #include <spdlog/spdlog.h>
 
-#include "api/etcd/metrics.h"
-#include "api/etcd/process_metrics.h"
 #include "server/metrics.h"
 
 namespace quorate::server {
@@ -66,7 +64,7 @@ http::Limits port_limits(const Served& served) {
 ZookeeperKeyspace::ZookeeperKeyspace(const Served& served)
     : served_(served),
       ensemble_(served),
-      port_(served.node.context(), static_cast<api::zookeeper::Backend&>(*this), settings_of(served)),
+      port_(served.io(), static_cast<api::zookeeper::Backend&>(*this), settings_of(served)),
       pages_(port_, page_rules(served)),
       prometheus_(port_, page_rules(served), api::zookeeper::AdminPages::Serves::metrics),
       listeners_(served) {
@@ -155,33 +153,16 @@ Standing ZookeeperKeyspace::standing() const {
   }
   const bool alone = members.members.size() == 1 && served_.config.zookeeper.servers.empty();
   standing.role = alone ? Role::standalone : Role::leader;
-  for (const auto& peer : served_.node.peers()) {
-    const auto is_there = [&](const Member& each) { return served_.node.node_of(each.id) == peer.id; };
-    const auto member = std::ranges::find_if(members.members, is_there);
-    if (peer.connected && member != members.members.end())
-      ++(members.votes(member->id) ? standing.followers : standing.observers);
+  for (const Member& member : members.members) {
+    if (served_.node.is_linked(served_.node.node_of(member.id)))
+      ++(members.votes(member.id) ? standing.followers : standing.observers);
   }
   return standing;
 }
 
 void ZookeeperKeyspace::write_metrics(std::string& out) const {
-  // The alerts and the dashboard know a member of any keyspace by these.
-  using api::etcd::write_metric;
-  const auto status = served_.keyspace.status();
-  const auto flag = [&out](const char* name, const char* help, bool set) {
-    write_metric(out, name, "gauge", help, set ? 1 : 0);
-  };
-  flag("etcd_server_has_leader", "1 if a leader is known.", !status.leader.none());
-  flag("etcd_server_is_leader", "1 if this member leads.", status.is_leader);
-  flag("quorate_rejoining", "1 while this member recovers the entries of its damaged log from other members.",
-       status.rejoining);
-  write_metric(out, "etcd_server_leader_changes_seen_total", "counter",
-               "Leader changes seen since the start.", static_cast<double>(leader_changes_));
-  write_metric(out, "etcd_server_proposals_pending", "gauge", "Operations without an outcome.",
-               static_cast<double>(status.pending));
   write_request_times(out, port_.counts);
-  write_node_metrics(out, served_.node, served_.keyspace, served_.pool);
-  api::etcd::write_process_metrics(out);
+  write_member_metrics(out, served_, leader_changes_);
 }
 
 }  // namespace quorate::server
