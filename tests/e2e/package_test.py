@@ -9,7 +9,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from cluster import ROOT, Cluster, run, wait_for
+from cluster import ROOT, Cluster, free_port, run, wait_for
 
 BUILD = os.environ.get('QUORATE_BUILD', os.path.join(ROOT, 'build', 'release'))
 TEMPORARY = tempfile.mkdtemp(prefix='package-')
@@ -39,6 +39,12 @@ def the_example_passes_in_the_simulator() -> None:
     assert said.startswith('20 runs passed'), said
 
 
+def the_example_of_a_pool_creates_its_keyspaces_and_keeps_them() -> None:
+    words = [built('examples/pool') + '/shelves', TEMPORARY + '/shelves', f'127.0.0.1:{free_port()}']
+    for expected in ('tea: 1\ncups: 1\ntea: 2\n', 'tea: 3\ncups: 2\ntea: 4\n'):
+        assert subprocess.check_output([*words, 'tea', 'cups', 'tea'], text=True, timeout=120) == expected
+
+
 def the_example_of_release_0_1_counts_and_the_new_one_takes_over_its_data() -> None:
     counts(built('tests/fixtures/release-0.1-counter'), 'old')
     counts(built('examples/counter'), 'old', start=42)
@@ -63,7 +69,7 @@ def the_package_needs_no_library_of_the_server() -> None:
 def the_installed_headers_are_complete_and_hold_no_new_test_double() -> None:
     root = Path(PREFIX, 'include', 'quorate')
     headers = {str(path.relative_to(root)): path.read_text(encoding='utf-8') for path in root.rglob('*.h')}
-    assert {name for name in headers if '/' not in name} == {'node.h', 'simulate.h', 'state_machine.h'}
+    assert {name for name in headers if '/' not in name} == {'node.h', 'pool.h', 'simulate.h', 'state_machine.h'}
     doubles = {name for name in headers if re.search(r'(\b|_)(test|liar|explored)', name)}
     assert doubles == RELEASED_DOUBLES, doubles
     for name in headers.keys() - doubles:
@@ -166,6 +172,7 @@ def main():
         return run([the_example_builds_against_the_installed_package_and_counts,
                     the_example_passes_in_the_simulator,
                     the_example_of_release_0_1_counts_and_the_new_one_takes_over_its_data,
+                    the_example_of_a_pool_creates_its_keyspaces_and_keeps_them,
                     the_signing_client_builds_against_the_installed_package,
                     the_package_needs_no_library_of_the_server,
                     the_installed_headers_are_complete_and_hold_no_new_test_double,

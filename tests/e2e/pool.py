@@ -1,7 +1,9 @@
 """Helpers of the tests of a pool: founders from files, nodes that join, and the verbs that run them."""
+import http.client
 import json
 import os
 import subprocess
+import threading
 from typing import Any
 
 from cluster import QUORATE, Gateway, free_port, stop, wait_for
@@ -54,7 +56,8 @@ class Pool:
             zone = f'zone = "{zones[n - 1]}"\n' if zones else ''
             with open(each.data + '.toml', 'w', encoding='utf-8') as file:
                 file.write(f'[node]\nid = {n}\ndata = "{each.data}"\npeers = [{peers}]\n{zone}{node}\n'
-                           f'[[keyspace]]\nname = "default"\nlisten = "{each.host}:{self.port}"\n{keyspace}')
+                           f'[[keyspace]]\nname = "default"\nlisten = "{each.host}:{self.port}"\n'
+                           + keyspace.replace('HOST', each.host))
             each.arguments = ['--config', each.data + '.toml']
 
     def __enter__(self) -> 'Pool':
@@ -129,6 +132,37 @@ class Pool:
         node = self.nodes[name] = self.newcomer(name, *secret, *flags, host=host).start()
         wait_for(f'{name} to answer', lambda: self.verb('get', 'first', endpoints=f'{node.host}:{self.port}').returncode == 0, 60)
         return node
+
+
+class Writer(threading.Thread):
+    """Puts keys at all nodes in turn, until the block ends. Then each that was acknowledged must be there."""
+
+    def __init__(self, pool: Pool, port: int) -> None:
+        super().__init__()
+        self.pool, self.port, self.done = pool, port, threading.Event()
+        self.acknowledged: set[str] = set()
+
+    def run(self) -> None:
+        for n in range(1_000_000):
+            if self.done.wait(0.02):
+                return
+            nodes = self.pool.running()
+            try:
+                nodes[n % len(nodes)].at(self.port).put(f'w/{n}', 'v')
+                self.acknowledged.add(f'w/{n}')
+            except (OSError, http.client.HTTPException, ValueError):
+                pass
+
+    def __enter__(self) -> 'Writer':
+        self.start()
+        return self
+
+    def __exit__(self, kind: object, *_: object) -> None:
+        self.done.set()
+        self.join()
+        if kind is None:
+            there = wait_for('the keys', lambda: self.pool.running()[-1].at(self.port).keys('w/'))
+            assert self.acknowledged and self.acknowledged <= there, self.acknowledged - there
 
 
 def read(node: Node, port: int, key: str) -> str:

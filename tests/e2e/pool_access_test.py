@@ -6,9 +6,11 @@ import subprocess
 import sys
 import tempfile
 import urllib.request
+from pathlib import Path
 
 from certificates import Folder
 from cluster import QUORATE, STEADY, free_port, run, stop, wait_for
+from ensemble import Ensemble, znode
 from pool import PATIENT, REMOVED, Node, Pool, read
 
 TEMPORARY = tempfile.mkdtemp(prefix='quorate-e2e-')
@@ -135,6 +137,37 @@ def test_etcds_flags_keep_their_members_until_the_operator_says_otherwise() -> N
             raise AssertionError('the limit of the flags is lost')
         except ValueError as error:
             assert 'too many operations' in str(error)
+
+
+def test_the_servers_of_a_zoo_cfg_become_a_pool_one_at_a_time() -> None:
+    ensemble, pool, port = Ensemble(folder('zoo.cfg'), numbers=()), Pool(folder('zoo.cfg')), free_port()
+    for n in (1, 2, 3):
+        ensemble.lines[n] = f'server.{n}=127.0.0.{n}:{pool.peer}:{free_port()};127.0.0.{n}:{port}'
+    for n, node in enumerate(pool.nodes.values(), 1):
+        os.makedirs(ensemble.data(n))
+        Path(ensemble.data(n), 'myid').write_text(f'{n}\n', encoding='ascii')
+        ensemble.write(n, 1, 2, 3)
+        own = Path(node.data + '.toml')
+        own.write_text('cluster = "zookeeper"\n' + own.read_text(encoding='utf-8').replace(node.data, ensemble.data(n))
+                       + f'[[keyspace]]\nname = "zookeeper"\nmodel = "zookeeper"\nprotocol = "zab"\nlisten = "{node.host}:{port}"\n',
+                       encoding='utf-8')
+
+    def says(host: str, *words: str) -> str:
+        return str(wait_for(f'{words} at {host}', lambda: (told := znode(f'{host}:{port}', *words))[0] == 0 and told[1], 90))
+
+    try:
+        ensemble.start(1, 2, 3)
+        says('127.0.0.1', 'create', '/k', 'from before')
+        for n, node in enumerate(pool.nodes.values(), 1):
+            stop(ensemble.processes.pop(n))
+            assert 'from before' in says(node.start().host, 'get', '/k')
+        wait_for('a first put', lambda: pool.verb('put', 'first', 'put').returncode == 0, 60)
+        member = pool.join('m')
+        pool.do('node', 'drain', 'n3')
+        assert pool.places()['zookeeper'] == ['m', 'n1', 'n2']
+        assert 'from before' in says(member.host, 'get', '/k')
+    finally:
+        stop(*ensemble.processes.values(), *(node.process for node in pool.nodes.values() if hasattr(node, 'process')))
 
 
 def test_a_whole_cluster_is_saved_and_restored() -> None:

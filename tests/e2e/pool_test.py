@@ -10,7 +10,7 @@ import tempfile
 import threading
 
 from cluster import Cluster, Gateway, b64, free_port, run, stop, wait_for
-from pool import PATIENT, REMOVED, Node, Pool, read
+from pool import PATIENT, REMOVED, Node, Pool, Writer, read
 
 sys.path.append('/usr/lib/python3/dist-packages')  # Debian's, for whichever Python runs this
 from kazoo.client import KazooClient  # noqa: E402
@@ -20,37 +20,6 @@ TEMPORARY = tempfile.mkdtemp(prefix='quorate-e2e-')
 
 def folder(name: str) -> str:
     return os.path.join(TEMPORARY, name)
-
-
-class Writer(threading.Thread):
-    """Puts keys at all nodes in turn, until the block ends. Then each that was acknowledged must be there."""
-
-    def __init__(self, pool: Pool, port: int) -> None:
-        super().__init__()
-        self.pool, self.port, self.done = pool, port, threading.Event()
-        self.acknowledged: set[str] = set()
-
-    def run(self) -> None:
-        for n in range(1_000_000):
-            if self.done.wait(0.02):
-                return
-            nodes = self.pool.running()
-            try:
-                nodes[n % len(nodes)].at(self.port).put(f'w/{n}', 'v')
-                self.acknowledged.add(f'w/{n}')
-            except (OSError, http.client.HTTPException, ValueError):
-                pass
-
-    def __enter__(self) -> 'Writer':
-        self.start()
-        return self
-
-    def __exit__(self, kind: object, *_: object) -> None:
-        self.done.set()
-        self.join()
-        if kind is None:
-            there = wait_for('the keys', lambda: self.pool.running()[-1].at(self.port).keys('w/'))
-            assert self.acknowledged and self.acknowledged <= there, self.acknowledged - there
 
 
 def test_a_dev_cluster_serves_a_new_keyspace_at_its_port() -> None:
