@@ -61,7 +61,8 @@ node::Keyspace* Clients::any_replica(const std::string& name, Resident*& at) {
 void Clients::ask(const std::string& name, std::uint64_t key, OpKind kind, std::function<void()> then) {
   Resident* at = scene_->any_that_runs();
   const cluster::KeyspaceRow* row = at != nullptr ? at->pool().atlas().keyspace_named(name) : nullptr;
-  const bool routed = row != nullptr && !row->seats.empty() && scene_->rng.below(3) == 0;
+  const bool routed = row != nullptr && !row->seats.empty() && scene_->judge.groups().contains(name) &&
+                      scene_->rng.below(3) == 0;
   node::Keyspace* keyspace = at != nullptr && !routed ? any_replica(name, at) : nullptr;
   if (keyspace == nullptr && !routed) {
     ++unanswered_;

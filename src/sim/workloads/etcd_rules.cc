@@ -88,7 +88,7 @@ class EtcdRules::Rights {
     for (const auto& [role, permissions] : rules_.roles_) {
       if (!rules_.users_.find(caller_.user)->second.contains(role)) continue;
       for (const auto& [keys, type] : permissions) {
-        const std::string end = keys.second.empty() ? keys.first + '\0' : keys.second;
+        std::string end = keys.second.empty() ? keys.first + '\0' : keys.second;
         if (type != other && keys.first <= key && key < end) return end;
       }
     }
