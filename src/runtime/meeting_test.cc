@@ -1,5 +1,6 @@
 #include "runtime/meeting.h"
 
+#include <algorithm>
 #include <array>
 #include <future>
 #include <semaphore>
@@ -33,10 +34,11 @@ TEST(Meeting, TheHostIsAloneAndEverybodyGetsOn) {
         ++worker.begun;
         if (piece % 10 == 0) {
           meeting.gather(worker.member);
-          const auto before = workers;
+          std::array<int, threads> before{};
+          std::ranges::transform(workers, before.begin(), &Worker::begun);
           std::this_thread::yield();
           for (std::size_t at = 0; at < threads; ++at) {
-            EXPECT_EQ(workers[at].begun, before[at].begun);
+            EXPECT_EQ(workers[at].begun, before[at]);
             // Only the home reactor is promised that no other is in the middle of its work.
             EXPECT_TRUE(!worker.member.home || at == 0 || workers[at].begun == workers[at].ended);
           }
