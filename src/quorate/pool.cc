@@ -282,6 +282,18 @@ Result<> Pool::set_protocol(const std::string& keyspace, const std::string& prot
   return checked ? running_->amend(keyspace, {.protocol = protocol}) : checked;
 }
 
+Result<> Pool::set_quota(const std::string& keyspace, std::uint64_t bytes) {
+  const Bytes command = embedding::for_guest(Errand::quota, codec::encode(bytes).view());
+  const auto done = running_->route(keyspace, Asked::Kind::command, command).get();
+  return done ? Result<>() : std::unexpected(done.error());
+}
+
+Result<Usage> Pool::usage(const std::string& keyspace) {
+  auto answer = running_->route(keyspace, Asked::Kind::query, embedding::for_guest(Errand::quota, "")).get();
+  if (!answer) return std::unexpected(answer.error());
+  return codec::decode<Usage>(Bytes::adopt(*std::move(answer))).value_or(Usage());
+}
+
 Result<std::string> Pool::token(bool renew) {
   return running_->change([renew](const Atlas&) { return cluster::SetToken{joining::new_token(), renew}; });
 }

@@ -66,6 +66,11 @@ struct KeyspaceOptions {
   std::uint32_t replicas = 0;     // at most 9; 0: three, or as many as there are nodes
 };
 
+struct Usage {
+  std::uint64_t bytes = 0;  // of the keys and values in a keyspace's store
+  std::uint64_t quota = 0;  // 0: none
+};
+
 // The view of one node. It needs no majority, and may be out of date.
 struct PoolStatus {
   struct Member {
@@ -117,6 +122,10 @@ class Pool {
   // These two return once the wish is recorded. The keyspace serves while it follows.
   [[nodiscard]] Result<> set_replicas(const std::string& keyspace, std::uint32_t replicas);
   [[nodiscard]] Result<> set_protocol(const std::string& keyspace, const std::string& protocol);
+  // From now on a command that grows the store beyond `bytes` is taken back, and is `invalid`. One that does
+  // not grow it always runs. 0: no quota. Both calls need a StateMachine, not a plain models::Model.
+  [[nodiscard]] Result<> set_quota(const std::string& keyspace, std::uint64_t bytes);
+  [[nodiscard]] Result<Usage> usage(const std::string& keyspace);
 
   // The secret that lets a node join. After a renewal the old one lets nobody in, and members stay.
   [[nodiscard]] Result<std::string> token(bool renew = false);

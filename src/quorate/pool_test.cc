@@ -13,13 +13,15 @@
 namespace quorate {
 namespace {
 
-// "+" counts, and "fill" stores 3 MiB. A query gives the count, or with "rows" how many rows there are.
+// "+" counts, and "fill" stores 3 MiB, "clear" erases them. "fill+" does two things. A query gives the count,
+// or with "rows" how many rows there are.
 class Tally final : public StateMachine {
  public:
   std::string execute(std::string_view command, Store& store) override {
-    for (int row = 0; command == "fill" && row < 300; ++row)
+    for (int row = 0; command.starts_with("fill") && row < 300; ++row)
       store.put("row" + std::to_string(row), std::string(10'000, 'x'));
-    if (command == "+") store.put("count", std::to_string(++count_));
+    for (int row = 0; command == "clear" && row < 300; ++row) store.erase("row" + std::to_string(row));
+    if (command.ends_with("+")) store.put("count", std::to_string(++count_));
     return std::to_string(count_);
   }
   [[nodiscard]] std::string answer(std::string_view query, const Store& store) const override {
@@ -161,6 +163,36 @@ TEST_F(LibraryPool, ABackupOfAllKeyspacesGoesIntoAnotherPool) {
   EXPECT_EQ(count(again, "large", "rows"), "300");
   EXPECT_EQ(count(again, "small"), "2");
   EXPECT_EQ(count(again, "void"), "0");
+}
+
+TEST_F(LibraryPool, AQuotaTakesBackWhatGrowsAKeyspaceBeyondIt) {
+  using testing::HasSubstr;
+  found({"a", "b", "c"});
+  create({.name = "k", .machine = "tally"});
+  ASSERT_EQ(count(at("a"), "k"), "0");
+  ASSERT_EQ(text(at("a").propose("k", "+")), "1");
+  ASSERT_TRUE(at("b").set_quota("k", 1'000'000));
+  EXPECT_THAT(failure(at("c").propose("k", "fill+")), HasSubstr("its quota is 1000000"));
+  for (auto& [name, node] : nodes)
+    EXPECT_EQ(count(node, "k") + "," + count(node, "k", "rows"), "1,0") << name;
+  EXPECT_EQ(at("a").usage("k").value().bytes, std::string("count1").size());
+
+  ASSERT_TRUE(at("b").set_quota("k", 0) && at("b").propose("k", "fill") && at("b").set_quota("k", 7));
+  EXPECT_EQ(text(at("a").propose("k", "+")), "2") << "it is over its quota, and does not grow";
+  const Usage full = at("a").usage("k").value();
+  EXPECT_GT(full.bytes, 3'000'000U);
+
+  const std::string file = scratch.path() + "/backup";
+  ASSERT_TRUE(at("a").backup(file));
+  found({"z"});
+  ASSERT_TRUE(at("z").restore(file));
+  at("z").stop();
+  Pool& again = start(started["z"]);
+  ASSERT_EQ(count(again, "k"), "2");
+  EXPECT_EQ(again.usage("k").value().bytes, full.bytes);
+  ASSERT_TRUE(again.propose("k", "clear"));
+  EXPECT_EQ(again.usage("k").value().bytes, std::string("count2").size());
+  EXPECT_THAT(failure(again.propose("k", "fill")), HasSubstr("its quota is 7"));
 }
 
 TEST(Guest, AFirstPageThatIsAskedTwiceKeepsItsMoment) {

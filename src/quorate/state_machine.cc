@@ -30,15 +30,18 @@ void Store::scan(std::string_view first,
 }
 
 void Store::put(std::string_view key, std::string_view value) {
-  if (const auto old = get(key)) hash_.remove(hashed_row(key, *old));
+  auto old = get(key);
+  if (old) hash_.remove(hashed_row(key, *old));
+  if (watch_) watch_(key, std::move(old), key.size() + value.size());
   hash_.add(hashed_row(key, value));
   engine_->put(store_table, key, Bytes::copy(value));
 }
 
 void Store::erase(std::string_view key) {
-  const auto old = get(key);
+  auto old = get(key);
   if (!old) return;
   hash_.remove(hashed_row(key, *old));
+  if (watch_) watch_(key, std::move(old), 0);
   engine_->erase(store_table, key);
 }
 

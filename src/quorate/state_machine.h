@@ -13,6 +13,10 @@
 
 namespace quorate {
 
+namespace embedding {
+class Quota;
+}
+
 // The replicated data: an ordered map on disk. Keys and values are any bytes. The map survives restarts, and
 // Quorate copies it to nodes that are new or far behind. Use it only within the call that passes it to you.
 class Store {
@@ -33,10 +37,13 @@ class Store {
 
  private:
   friend class StateMachine;
+  friend class embedding::Quota;
   Store() = default;
 
   storage::Engine* engine_ = nullptr;
   models::SetHash hash_;  // of all keys and values
+  // Hears of each change: the old value, and the bytes of the new row.
+  std::function<void(std::string_view key, std::optional<std::string> old, std::size_t bytes)> watch_;
 };
 
 // Derive from this class, and write execute() and answer(). A node makes one call at a time, so they need no
@@ -59,10 +66,11 @@ class StateMachine : public models::Model {
   [[nodiscard]] virtual std::string answer(std::string_view query, const Store& store) const = 0;
 
   // Rebuilds what you cache in memory from the store. A node calls it before any other function, and again
-  // when a copy from another node has replaced the store.
+  // when a copy from another node has replaced the store, or a quota has taken a command back.
   virtual void load(const Store& /*store*/) {}
 
  private:
+  friend class embedding::Quota;
   void open(storage::Engine& state) final;
   Bytes apply(const Bytes& command, storage::Transaction& txn) final;
   void settle(storage::Transaction& txn) final;

@@ -22,6 +22,9 @@ Bytes marked(char mark, std::string_view bytes) {
 
 bool is(Errand errand, const Bytes& bytes) { return bytes.view().starts_with(static_cast<char>(errand)); }
 Bytes being_restored() { return marked(not_now, "the keyspace is being restored"); }
+Bytes has_no_store() {
+  return marked(never, "a plain models::Model has no store whose bytes could be counted");
+}
 
 std::optional<Bytes> well(const std::optional<Bytes>& result) {
   return result ? std::optional(marked(went_well, result->view())) : std::nullopt;
@@ -42,21 +45,37 @@ Result<std::string> from_guest(const Bytes& result) {
   return std::unexpected(Error{later ? Error::Code::unavailable : Error::Code::invalid, std::move(rest)});
 }
 
+Guest::Guest(std::unique_ptr<models::Model> own, bool restored) : own_(std::move(own)), restored_(restored) {
+  if (auto* machine = dynamic_cast<StateMachine*>(own_.get())) quota_.emplace(*machine);
+}
+
 void Guest::open(storage::Engine& state) {
   state_ = &state;
   std::string ignored;
   loading_ = restored_ && !state.get(storage::Table::system, complete_row, ignored);
-  if (!loading_) own_->open(state);
+  if (loading_) return;
+  own_->open(state);
+  if (quota_) quota_->open(state);
 }
 
 Bytes Guest::apply(const Bytes& command, storage::Transaction& txn) {
-  if (!is(Errand::own, command)) return load(command, txn);
-  return loading_ ? being_restored() : marked(went_well, own_->apply(command.slice(1), txn).view());
+  if (!is(Errand::own, command) && !is(Errand::quota, command)) return load(command, txn);
+  if (loading_) return being_restored();
+  if (is(Errand::quota, command)) return set_quota(command.slice(1));
+  if (!quota_) return marked(went_well, own_->apply(command.slice(1), txn).view());
+  const auto result = quota_->execute(command.view().substr(1));
+  return result ? marked(went_well, *result) : marked(never, result.error().message);
+}
+
+Bytes Guest::set_quota(const Bytes& command) {
+  if (!quota_) return has_no_store();
+  quota_->set(codec::decode<std::uint64_t>(command).value_or(0));
+  return marked(went_well, "");
 }
 
 std::optional<Bytes> Guest::begin_at(const models::Place& place, const Bytes& command,
                                      storage::Transaction& txn, models::Pace& pace) {
-  if (loading_ || !is(Errand::own, command)) return begin(command, txn, pace);
+  if (loading_ || quota_ || !is(Errand::own, command)) return begin(command, txn, pace);
   command_ = command.slice(1);
   return well(own_->begin_at(place, command_, txn, pace));
 }
@@ -69,7 +88,7 @@ Bytes Guest::load(const Bytes& command, storage::Transaction& txn) {
     txn.put(storage::Table::system, complete_row, std::string("1"));
     own_->open(*state_);
     own_->forget_nodes(txn);
-    own_->open(*state_);
+    open(*state_);
   }
   if (is(Errand::complete, command)) return marked(went_well, "");
   auto page = codec::decode<Page>(command.slice(1));
@@ -90,7 +109,9 @@ void Guest::prefetch_for(std::span<const std::string_view> commands) {
 }
 
 void Guest::settle(storage::Transaction& txn) {
-  if (!loading_) own_->settle(txn);
+  if (loading_) return;
+  own_->settle(txn);
+  if (quota_) quota_->settle(txn);
 }
 
 void Guest::committed(Index index) {
@@ -108,6 +129,8 @@ std::optional<Bytes> Guest::diverged(NodeId member) {
 Bytes Guest::query(const Bytes& request) {
   if (loading_) return being_restored();
   if (is(Errand::dump, request)) return dump(request.slice(1));
+  if (is(Errand::quota, request))
+    return quota_ ? marked(went_well, codec::encode(quota_->usage()).view()) : has_no_store();
   try {
     return marked(went_well, own_->query(request.slice(1)).view());
   } catch (...) {

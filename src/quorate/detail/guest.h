@@ -5,10 +5,11 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "quorate/node.h"
+#include "quorate/detail/quota.h"
 
 namespace quorate::embedding {
 
@@ -17,6 +18,7 @@ enum class Errand : char {
   dump = 'd',      // a query: a Place, answered by a Page
   load = 'l',      // a command: a Page
   complete = 'c',  // a command: the restore has brought all rows
+  quota = 'q',     // a command sets it, and a query tells the Usage
 };
 
 struct Row {
@@ -43,7 +45,7 @@ BOOST_DESCRIBE_STRUCT(Page, (), (rows, next))
 class Guest final : public models::Model {
  public:
   // `restored`: it takes nothing of the program's until the restore is complete.
-  Guest(std::unique_ptr<models::Model> own, bool restored) : own_(std::move(own)), restored_(restored) {}
+  Guest(std::unique_ptr<models::Model> own, bool restored);
 
   void open(storage::Engine& state) override;
   Bytes apply(const Bytes& command, storage::Transaction& txn) override;
@@ -68,9 +70,11 @@ class Guest final : public models::Model {
   using Dump = std::pair<std::uint64_t, std::shared_ptr<const storage::Reader>>;
 
   [[nodiscard]] Bytes load(const Bytes& command, storage::Transaction& txn);
+  [[nodiscard]] Bytes set_quota(const Bytes& command);
   [[nodiscard]] Bytes dump(const Bytes& request);
 
   std::unique_ptr<models::Model> own_;
+  std::optional<Quota> quota_;  // of a StateMachine
   const bool restored_;
   bool loading_ = false;
   storage::Engine* state_ = nullptr;
