@@ -40,7 +40,7 @@ def traced(name, *options, status=0):
 
 
 def a_failing_run_opens_at_its_violation():
-    page = traced('split', '--protocol', 'three_phase', '--faults', 'partition', '--replay', '28', status=1)
+    page = traced('split', '--protocol', 'three_phase', '--faults', 'partition', '--replay', '1872', status=1)
     with browser.Browser(1280, 800) as window:
         window.open(page)
         assert 'atomicity' in window.run('return document.getElementById("failure").textContent')

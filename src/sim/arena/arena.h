@@ -39,7 +39,6 @@ class Play {
   virtual void begin(Arena<D>& arena) = 0;  // all nodes have started: ask, or have yourself called
   virtual void called(Arena<D>& /*arena*/, std::uint64_t /*number*/) {}
   virtual void happened(Arena<D>& arena, std::uint32_t node, const typename D::Event& event) = 0;
-  // Again where one that is down turns out to be gone for good.
   virtual void died(Arena<D>& /*arena*/, std::uint32_t /*node*/) {}
   virtual void started(Arena<D>& /*arena*/, std::uint32_t /*node*/) {}  // again
   virtual void healed(Arena<D>& /*arena*/) {}                           // nothing goes wrong from now on

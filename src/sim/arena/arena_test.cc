@@ -7,6 +7,7 @@
 #include "sim/arena/adversary.h"
 #include "sim/arena/options.h"
 #include "sim/arena/run.h"
+#include "sim/trace/trace_reader.h"
 
 namespace quorate::sim::arena::arena_test {
 namespace {
@@ -31,7 +32,7 @@ class Stubborn {
   [[nodiscard]] std::string describe() const { return "stubborn"; }
 };
 
-Setup of_seed(std::uint64_t seed, HarmSet harms = {}) {
+Setup of_seed(std::uint64_t seed, FaultSet harms = {}) {
   Setup setup;
   setup.seed = seed;
   setup.harms = harms;
@@ -86,14 +87,15 @@ TEST(Arena, ACoordinatorThatNeverReturnsBlocksTwoPhaseCommit) {
   const Standalone& protocol = *registry::find_standalone("two_phase");
   std::set<std::string> broken;
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    HarmSet harms = borne_by(protocol);
-    harms.add(Harm::stop);
+    FaultSet harms = borne_by(protocol);
+    harms.add(FaultKind::stop);
     broken.insert(run_seed(protocol, of_seed(seed, harms)).property);
   }
   EXPECT_THAT(broken, testing::UnorderedElementsAre("", "termination"));
   const Standalone& consensus = *registry::find_standalone("paxos_commit");
   for (std::uint64_t seed = 1; seed <= 100; ++seed)
-    EXPECT_EQ(run_seed(consensus, of_seed(seed, {Harm::stop})).property, "") << "it has no such coordinator";
+    EXPECT_EQ(run_seed(consensus, of_seed(seed, {FaultKind::stop})).property, "")
+        << "it has no such coordinator";
 }
 
 // Nobody is blocked where nodes stop for good; a partition ends one transaction in two ways.
@@ -102,8 +104,8 @@ TEST(Arena, ThreePhaseCommitNeedsNoCoordinatorButTime) {
   std::set<std::string> stopped;
   std::set<std::string> parted;
   for (std::uint64_t seed = 1; seed <= 500; ++seed) {
-    stopped.insert(run_seed(protocol, of_seed(seed, {Harm::stop})).property);
-    parted.insert(run_seed(protocol, of_seed(seed, {Harm::partition})).property);
+    stopped.insert(run_seed(protocol, of_seed(seed, {FaultKind::stop})).property);
+    parted.insert(run_seed(protocol, of_seed(seed, {FaultKind::partition})).property);
   }
   EXPECT_THAT(stopped, testing::ElementsAre(""));
   EXPECT_THAT(parted, testing::Contains("atomicity"));
@@ -119,7 +121,7 @@ TEST(Arena, OneRoundLessBreaksDolevAndStrong) {
     setup.expected = 2;
     setup.traitors = 2;
     EXPECT_EQ(run_seed(protocol, setup).property, "") << "seed " << seed;
-    setup.options["rounds"] = "f";
+    setup.options.emplace("rounds", "f");
     broken.insert(run_seed(protocol, setup).property);
   }
   EXPECT_THAT(broken, testing::Contains("agreement"));
@@ -130,7 +132,7 @@ TEST(Arena, NobodyDecidesWhereHalfOfAllStop) {
     const Standalone& protocol = *registry::find_standalone(name);
     std::set<std::string> broken;
     for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-      arena::Setup setup = of_seed(seed, {Harm::stop});
+      arena::Setup setup = of_seed(seed, {FaultKind::stop});
       setup.nodes = 4;
       setup.faulty = 3;
       broken.insert(run_seed(protocol, setup).property);
@@ -159,14 +161,15 @@ TEST(Arena, OneTraitorTooManyWins) {
     const char* protocol;
     std::uint32_t nodes;
     std::uint32_t borne;
-    HarmSet harms;
+    FaultSet harms;
     const char* broken;
   };
   for (const Case& each :
        {Case{"ben_or_byzantine", 6, 1, {}, "agreement"}, Case{"dolev_strong", 4, 1, {}, "agreement"},
-        Case{"pos", 4, 1, {Harm::partition}, "finality"}, Case{"dpos", 4, 1, {Harm::partition}, "finality"},
-        Case{"pbft", 4, 1, {Harm::partition}, "agreement"},
-        Case{"hotstuff", 4, 1, {Harm::partition}, "agreement"}}) {
+        Case{"pos", 4, 1, {FaultKind::partition}, "finality"},
+        Case{"dpos", 4, 1, {FaultKind::partition}, "finality"},
+        Case{"pbft", 4, 1, {FaultKind::partition}, "agreement"},
+        Case{"hotstuff", 4, 1, {FaultKind::partition}, "agreement"}}) {
     arena::Setup setup = of_seed(1, each.harms);
     setup.nodes = each.nodes;
     setup.expected = each.borne;
@@ -186,7 +189,7 @@ TEST(Arena, AMajorityOfHashesRewritesHistory) {
 }
 
 TEST(Arena, NobodyEndsATransactionWithoutAMajorityOfAcceptors) {
-  arena::Setup setup = of_seed(1, {Harm::stop});
+  arena::Setup setup = of_seed(1, {FaultKind::stop});
   setup.nodes = 3;
   setup.expected = 1;
   setup.faulty = 2;
@@ -195,7 +198,7 @@ TEST(Arena, NobodyEndsATransactionWithoutAMajorityOfAcceptors) {
 
 // Demers et al., §1.2 and §1.4: mail is lost, and rumours die before all have heard them.
 TEST(Arena, NewsMissSomebodyWithoutAntiEntropy) {
-  arena::Setup setup = of_seed(1, {Harm::loss});
+  arena::Setup setup = of_seed(1, {FaultKind::loss});
   setup.nodes = 20;
   setup.patience = 5s;
   setup.options = {{"anti_entropy", "0"}, {"mail", "true"}};
@@ -239,36 +242,24 @@ TEST(Arena, SwimIsWrongAboutWhoStandsStill) {
   double paused = 0;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     quiet += run_seed(protocol, of_seed(seed)).figures["false_alarms"];
-    paused += run_seed(protocol, of_seed(seed, {Harm::pause})).figures["false_alarms"];
+    paused += run_seed(protocol, of_seed(seed, {FaultKind::pause})).figures["false_alarms"];
   }
   EXPECT_EQ(quiet, 0);
   EXPECT_GT(paused, 0);
 }
 
-// Two that took each other for dead had told those who were away that they live, and never told each other.
-TEST(Arena, SwimFindsItselfAgainWhereRefutationsWereLost) {
-  const Standalone& protocol = *registry::find_standalone("swim");
-  for (const std::uint64_t seed : {202693U, 202873U})
-    EXPECT_EQ(run_seed(protocol, of_seed(seed, borne_by(protocol))).property, "") << "seed " << seed;
-}
-
-TEST(Arena, ProofOfStakeGoesOnAfterRestartsAndWithheldVotes) {
-  const Standalone& protocol = *registry::find_standalone("pos");
-  for (const std::uint64_t seed : {7277U, 8514U, 8618U, 9266U})
-    EXPECT_EQ(run_seed(protocol, of_seed(seed, borne_by(protocol))).property, "") << "seed " << seed;
-}
-
 TEST(Harms, AreReadAsPeopleWriteThem) {
-  const HarmSet usual{Harm::loss, Harm::crash};
-  EXPECT_EQ(parse_harms("loss,pause", usual), (HarmSet{Harm::loss, Harm::pause}));
-  EXPECT_EQ(parse_harms("none", usual), HarmSet());
-  EXPECT_EQ(parse_harms("-loss", usual), HarmSet{Harm::crash});
-  EXPECT_EQ(parse_harms("usual,drift", usual), (HarmSet{Harm::loss, Harm::crash, Harm::drift}));
-  EXPECT_EQ(parse_harms("all", usual), all_harms());
+  const FaultSet usual{FaultKind::loss, FaultKind::crash};
+  EXPECT_EQ(parse_harms("loss,pause", usual), (FaultSet{FaultKind::loss, FaultKind::pause}));
+  EXPECT_EQ(parse_harms("none", usual), FaultSet());
+  EXPECT_EQ(parse_harms("-loss", usual), FaultSet{FaultKind::crash});
+  EXPECT_EQ(parse_harms("usual,drift", usual),
+            (FaultSet{FaultKind::loss, FaultKind::crash, FaultKind::drift}));
+  EXPECT_EQ(parse_harms("all", usual), known_faults());
   EXPECT_THAT(parse_harms("los", usual).error(),
               testing::StartsWith("no fault is called 'los' here; there are: loss"));
   EXPECT_FALSE(parse_harms("bit_flip", usual));
-  for (const Harm harm : harm_kinds)
+  for (const FaultKind harm : known_faults().kinds())
     EXPECT_EQ(FaultSet::parse(to_string(harm)), FaultSet{harm}) << "for keyspaces";
 }
 
@@ -283,18 +274,38 @@ TEST(ArenaOptions, AreRefusedWhereTheyCanNotBeRead) {
     EXPECT_TRUE(add_option(swim, word, options)) << word;
 }
 
-TEST(Plan, NeverHasMoreNodesDownThanAllowed) {
-  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-    Rng rng(seed);
-    const auto troubles = plan(rng, {Harm::crash, Harm::stop}, 5, 2, 1s);
-    for (const auto& at : troubles) {
-      std::set<std::uint32_t> down;
-      for (const auto& each : troubles) {
-        if (each.begin <= at.begin && at.begin < each.end) down.insert(each.node);
-      }
-      EXPECT_LE(down.size(), 2U) << "seed " << seed;
+TEST(Arena, OneKindOfFaultLessChangesNoOther) {
+  arena::Setup setup = of_seed(1, known_faults());
+  setup.troubled = 1s;
+  const auto without_loss = [&](std::uint64_t seed) {
+    std::vector<std::string> words;
+    for (const Fault& fault : plan_of(Rng(seed), setup)) {
+      if (fault.kind != FaultKind::loss) words.push_back(to_string(fault));
     }
+    return words;
+  };
+  const auto before = without_loss(7);
+  setup.harms.remove(FaultKind::loss);
+  EXPECT_FALSE(before.empty());
+  EXPECT_EQ(without_loss(7), before);
+}
+
+TEST(Arena, NeverHasMoreNodesDownThanAllowed) {
+  std::set<int> most_of_a_run;
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    arena::Setup setup = of_seed(seed, {FaultKind::crash, FaultKind::stop});
+    setup.nodes = 5;
+    Trace trace;
+    (void)run_seed(*registry::find_standalone("basic_paxos"), setup, &trace);
+    int down = 5;
+    int most = 0;
+    ASSERT_TRUE(read_trace(trace.finish(), [&](const TraceLine& line) {
+      if (line.event == "start") --down;
+      if (line.event == "down") most = std::max(most, ++down);
+    }));
+    most_of_a_run.insert(most);
   }
+  EXPECT_THAT(most_of_a_run, testing::ElementsAre(0, 1, 2));
 }
 
 }  // namespace

@@ -42,8 +42,8 @@ struct LogRun {
     if (rng.chance(0.002)) run = {.commands = 5, .round_trips = 5, .hasty = true};
     run.learner = rng.chance(0.3) && setup.nodes % 3 != 1;
     run.replays = rng.chance(0.1);
-    if (rng.chance(0.5) && setup.harms.has(Harm::loss)) run.censored = 0.25;
-    if (rng.chance(0.4) && setup.harms.has(Harm::crash)) run.ambushes = 0.02;
+    if (rng.chance(0.5) && setup.harms.has(FaultKind::loss)) run.censored = 0.25;
+    if (rng.chance(0.4) && setup.harms.has(FaultKind::crash)) run.ambushes = 0.02;
     return run;
   }
 };

@@ -58,7 +58,7 @@ class Command {
       if (arguments_->shrink)
         fmt::print("{}\n", outcome.ok() ? "it passes: there is nothing to shrink"
                                         : "the smallest that still fails: " + repeat(setup_));
-      for (const Trouble& trouble : outcome.plan) fmt::print("  {}\n", to_string(trouble));
+      for (const std::string& fault : outcome.struck) fmt::print("  {}\n", fault);
       if (!outcome.ok()) fmt::print("FAILED {}: {}\n", outcome.property, outcome.failure);
     }
     return outcome.ok() ? 0 : 1;

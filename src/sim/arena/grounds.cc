@@ -14,14 +14,19 @@ namespace {
 
 constexpr const char* name_of_the_group = "arena";
 
-// A message arrives within half a round trip, unless a trouble makes it late.
+// A message arrives within half a round trip, unless a fault makes it late.
 Network::Conditions links_within(Duration round_trip) {
   return {.latency = round_trip / 8,
           .jitter = round_trip / 32,
           .bound = round_trip / 2,
           .in_order = false,
-          .slowness = round_trip * 3,
           .straggle = round_trip * 100};
+}
+
+// Faults take twenty draws of a run, whatever they are. The pages that show runs rest on that number.
+Rng for_faults(Rng& rng) {
+  for (int i = 1; i < 20; ++i) (void)rng.next();
+  return rng.fork();
 }
 
 }  // namespace
@@ -30,9 +35,10 @@ Grounds::Grounds(Setup setup, Trace* trace)
     : setup_(std::move(setup)),
       rng_(setup_.seed),
       kernel_(rng_.fork(), links_within(setup_.round_trip), trace),
+      harm_(kernel_, setup_, for_faults(rng_)),
       group_(node::keyspace_id(name_of_the_group)) {
   outcome_.seed = setup_.seed;
-  outcome_.plan = plan(rng_, setup_.harms, setup_.nodes, setup_.faulty - setup_.traitors, setup_.troubled);
+  outcome_.plan = harm_.faults();
 }
 
 // The course of a run.
@@ -44,17 +50,13 @@ Outcome Grounds::run() {
     kernel_.add(own, clock, std::make_unique<SoundDrive>([this, i] { return sync_of(i); }))
         .host(group_, actors_.emplace_back(*this, i));
   }
-  for (std::uint32_t i = 0; i < outcome_.plan.size(); ++i) {
-    const Trouble& trouble = outcome_.plan[i];
-    kernel_.queue.push(trouble.begin, {.kind = EventKind::fault, .number = i});
-    if (trouble.harm != Harm::stop)
-      kernel_.queue.push(std::min(trouble.end, setup_.troubled), {.kind = EventKind::heal, .number = i});
-  }
+  harm_.lay();
   kernel_.queue.push(setup_.troubled, {.kind = EventKind::phase});
   for (std::uint32_t i = 0; i < setup_.nodes; ++i) start(i);
   begin();
   loop();
   if (outcome_.ok()) judge();
+  outcome_.struck = harm_.struck();
   outcome_.hash = kernel_.hash;
   outcome_.ended = now();
   kernel_.end_processes();  // protocols may refer to the play
@@ -84,24 +86,15 @@ void Grounds::loop() {
 
 void Grounds::dispatch(Event&& event) {
   switch (event.kind) {
-    case EventKind::fault:
-    case EventKind::heal:
-      return set(static_cast<std::uint32_t>(event.number), event.kind == EventKind::fault);
     case EventKind::phase:
+      harm_.heal();
       healed_ = true;
       outcome_.healed = now();
       if (trace() != nullptr) Trace::Line(*trace(), now(), "phase").field("what", "healed");
       return healed();
     case EventKind::client: return called(event.number);
-    case EventKind::restart:
-      if (gone(event.node) || up(event.node)) return;
-      start(event.node);
-      if (up(event.node)) started(event.node);
-      return;
-    case EventKind::again:  // nothing happened at the doomed
-      if (actors_[event.node].doomed && machine(event.node).process() == event.stamp) die(event.node);
-      return;
-    default: return kernel_.dispatch(std::move(event));
+    case EventKind::restart: return restart(event.node);
+    default: return harm_.dispatch(std::move(event));
   }
 }
 
@@ -121,25 +114,28 @@ void Grounds::fail(std::string property, std::string what) {
 
 void Grounds::start(std::uint32_t node) {
   if (trace() != nullptr) Trace::Line(*trace(), now(), "start").field("node", node + 1);
-  if (!machine(node).start()) machine(node).end_process();  // the play has no protocol for it
+  if (machine(node).start()) return;
+  machine(node).end_process();  // the play has no protocol for it
+  machine(node).set_ready(false);
 }
 
-void Grounds::die(std::uint32_t node) {
-  if (up(node)) machine(node).stop(Drive::Survival::any, "it crashed");
+void Grounds::restart(std::uint32_t node) {
+  if (up(node) || !machine(node).ready()) return;
+  start(node);
+  if (up(node)) started(node);
 }
 
 void Grounds::crash(std::uint32_t node, Duration down) {
-  kernel_.queue.push(now() + down, {.kind = EventKind::restart, .node = node});
-  die(node);
+  harm_.supervisor().stop(machine(node), Drive::Survival::any, "it crashed", down);
 }
 
 void Grounds::stop(std::uint32_t node) {
-  die(node);
+  crash(node, Duration(0));
   machine(node).write_off();
 }
 
 std::size_t Grounds::gets_done(std::uint32_t node, std::size_t effects) {
-  if (!actors_[node].doomed || effects == 0) return effects;
+  if (!harm_.doomed(node) || effects == 0) return effects;
   actors_[node].dying = true;
   return rng_.below(effects + 1);
 }
@@ -153,14 +149,15 @@ void Grounds::Actor::configure(node::Config& config) {
 }
 
 void Grounds::Actor::stopped() {
-  runs = doomed = dying = false;
+  runs = dying = false;
+  grounds->harm_.stopped(number);
   asker = nobody;
   grounds->died(number);
 }
 
 void Grounds::Actor::turned() {
   asker = nobody;
-  if (dying) return grounds->die(number);
+  if (dying) return grounds->harm_.fell(number);
   if (Trace* trace = grounds->trace()) trace->state(grounds->now(), number + 1, grounds->describe(number));
 }
 
@@ -217,65 +214,7 @@ void Grounds::Actor::durable(Ticket upto) {
 Duration Grounds::sync_of(std::uint32_t node) {
   ++outcome_.writes;
   if (setup_.disk) return setup_.disk(node);
-  const bool slow = std::ranges::any_of(in_effect_, [node](const Trouble* trouble) {
-    return trouble->harm == Harm::slow_disk && (trouble->wide || trouble->node == node);
-  });
-  if (slow) return log_uniform(rng_, setup_.round_trip / 2, setup_.round_trip * 32);
   return std::min(exponential(rng_, setup_.sync_time), setup_.round_trip / 4);
-}
-
-// Troubles.
-
-void Grounds::set(std::uint32_t trouble, bool on) {
-  const Trouble& it = outcome_.plan[trouble];
-  if (trace() != nullptr) Trace::Line(*trace(), now(), on ? "fault" : "heal").field("what", to_string(it));
-  switch (it.harm) {
-    case Harm::crash:
-    case Harm::stop: return set_down(it, on);
-    case Harm::pause: return on ? machine(it.node).pause() : machine(it.node).resume();
-    case Harm::drift:
-      for (auto& each : kernel_.machines) {
-        const auto ppm = static_cast<std::int64_t>(rng_.below(20'001)) - 10'000;
-        each->alarms().set_speed(on ? ppm : 0);
-      }
-      return;
-    default:
-      on ? in_effect_.push_back(&it) : void(std::erase(in_effect_, &it));
-      return set_links(trouble, on);
-  }
-}
-
-void Grounds::set_down(const Trouble& trouble, bool on) {
-  const std::uint32_t node = trouble.node;
-  if (!on) {
-    if (actors_[node].doomed) die(node);
-    return kernel_.queue.push(now(), {.kind = EventKind::restart, .node = node});
-  }
-  if (trouble.harm == Harm::stop) machine(node).write_off();
-  if (!up(node)) return gone(node) ? died(node) : void();
-  actors_[node].doomed = true;
-  machine(node).schedule(setup_.round_trip / 2, {.kind = EventKind::again});
-}
-
-void Grounds::set_links(std::uint32_t trouble, bool on) {
-  Network& network = kernel_.network;
-  const Trouble& it = outcome_.plan[trouble];
-  network.pull_down(trouble);
-  if (on && cuts_links(it.harm)) {
-    network.build(trouble, [this, &it](std::uint32_t from, std::uint32_t to) {
-      return it.cuts(from, to) && !spared_.contains(from) && !spared_.contains(to);
-    });
-  }
-  Network::Conditions& links = network.conditions() = network.usual();
-  for (const Trouble* each : in_effect_) {
-    const auto raise = [each](double& chance, double by) { chance = std::max(chance, each->strength * by); };
-    if (each->harm == Harm::loss) raise(links.loss, 1);
-    if (each->harm == Harm::duplication) raise(links.duplication, 1);
-    if (each->harm == Harm::reordering) raise(links.scatter, 1);
-    if (each->harm == Harm::straggler) raise(links.stragglers, 0.25);
-    if (each->harm == Harm::delay) links.slow = 1;
-  }
-  if (trace() != nullptr) trace()->links(now(), network.cuts(size()));
 }
 
 }  // namespace quorate::sim::arena

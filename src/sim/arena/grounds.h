@@ -1,15 +1,15 @@
-// The part of an arena that is the same for each family of protocols: its machines on the kernel, the
-// troubles that strike them, and the course of a run.
+// The part of an arena that is the same for each family of protocols: its machines on the kernel, and the
+// course of a run.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
+#include "sim/arena/harm.h"
 #include "sim/arena/setup.h"
 #include "sim/kernel/kernel.h"
 
@@ -39,7 +39,8 @@ class Grounds {
   void crash(std::uint32_t node, Duration down);  // now, whatever the setup says
   void stop(std::uint32_t node);
   void send_as(std::uint32_t node, const Send<Bytes>& send);  // it must be up
-  void spare(std::uint32_t node) { spared_.insert(node); }    // no cut parts a traitor from anybody
+  void spare(std::uint32_t node) { harm_.spare(node); }       // no cut parts a traitor from anybody
+  [[nodiscard]] std::vector<bool> sides() const { return harm_.sides(); }
   void fail(std::string property, std::string what);
 
  protected:
@@ -81,27 +82,22 @@ class Grounds {
     std::uint32_t number;
     std::uint32_t asker = nobody;  // whose message it is at
     bool runs = false;
-    bool doomed = false;  // dies within its next step that does anything
-    bool dying = false;   // that step is under way
+    bool dying = false;  // within the step that is under way
   };
 
   void loop();
   void dispatch(Event&& event);
   void start(std::uint32_t node);
-  void die(std::uint32_t node);
-  void set(std::uint32_t trouble, bool on);
-  void set_down(const Trouble& trouble, bool on);
-  void set_links(std::uint32_t trouble, bool on);
+  void restart(std::uint32_t node);
   [[nodiscard]] Network::Fate travel(std::uint32_t from, std::uint32_t to, const Bytes& message);
   [[nodiscard]] Duration sync_of(std::uint32_t node);
 
   Setup setup_;
   Rng rng_;
   Kernel kernel_;
+  Harm harm_;
   KeyspaceId group_;
   std::deque<Actor> actors_;
-  std::vector<const Trouble*> in_effect_;  // on links and disks
-  std::set<std::uint32_t> spared_;
   bool healed_ = false;
   Outcome outcome_;
 };

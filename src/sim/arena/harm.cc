@@ -1,6 +1,7 @@
 #include "sim/arena/harm.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -8,106 +9,131 @@ namespace quorate::sim::arena {
 
 namespace {
 
-// Down at one time with another: both may not be where no more than `most` may.
-std::uint32_t down_during(const std::vector<Trouble>& troubles, const Trouble& with) {
-  std::uint32_t down = 0;
-  for (const auto& each : troubles) {
-    const bool away = each.harm == Harm::crash || each.harm == Harm::stop;
-    down += away && each.node != with.node && each.begin < with.end && with.begin < each.end ? 1U : 0U;
-  }
-  return down;
-}
+bool takes_down(FaultKind kind) { return kind == FaultKind::crash || kind == FaultKind::stop; }
 
-Trouble draw(Rng& rng, Harm harm, std::uint32_t nodes, Moment end) {
-  Trouble trouble;
-  trouble.harm = harm;
-  trouble.begin = rng.between(Duration(0), end * 3 / 4);
-  trouble.end =
-      harm == Harm::stop ? Moment::max() : trouble.begin + rng.between(Duration(1), end - trouble.begin);
-  trouble.node = static_cast<std::uint32_t>(rng.below(nodes));
-  trouble.hears = rng.chance(0.5);
-  trouble.strength = static_cast<double>(rng.between(1, harm == Harm::loss ? 60 : 90)) / 100;
-  if (harm == Harm::partition) {
-    trouble.side.resize(nodes);
-    for (std::uint32_t i = 0; i < nodes; ++i) trouble.side[i] = rng.chance(0.5);
-  }
-  if (harm == Harm::cut || harm == Harm::slow_disk) trouble.wide = rng.chance(0.5);
-  if (harm == Harm::cut && nodes > 1)
-    trouble.peer = (trouble.node + 1 + static_cast<std::uint32_t>(rng.below(nodes - 1))) % nodes;
-  return trouble;
+// Some go within a moment of each other: who heard the last words of the first may be the second.
+void follow_closely(Rng& rng, Fault& fault, const std::vector<Fault>& others, Moment end) {
+  const auto first = std::ranges::find_if(others, takes_down, &Fault::kind);
+  const Duration behind = rng.between(Duration(0), Duration(10ms));
+  if (!rng.chance(0.3) || first == others.end()) return;
+  const Duration lasts = fault.until - fault.from;
+  fault.from = std::min(first->from + behind, end);
+  fault.until = std::min(fault.from + lasts, end);
 }
 
 }  // namespace
 
-bool Trouble::cuts(std::uint32_t from, std::uint32_t to) const {
-  switch (harm) {
-    case Harm::partition: return side[from] != side[to];
-    case Harm::one_way: return hears ? from == node : to == node;
-    case Harm::cut: return (from == node && to == peer) || (wide && from == peer && to == node);
-    default: return false;
-  }
-}
-
-HarmSet all_harms() {
-  HarmSet all;
-  for (const Harm harm : harm_kinds) all.add(harm);
-  return all;
-}
-
-std::vector<Trouble> plan(Rng& rng, HarmSet harms, std::uint32_t nodes, std::uint32_t most_down, Moment end) {
-  std::vector<Trouble> troubles;
-  Rng apart(~Rng(rng).next());  // for the kinds behind drift: they do not change what else a seed draws
-  bool behind_drift = false;
-  for (const Harm harm : harm_kinds) {
-    Rng& source = behind_drift ? apart : rng;
-    behind_drift = behind_drift || harm == Harm::drift;
-    const std::uint64_t times = source.below(4);  // drawn for each, so that one kind less changes no other
-    Rng own = source.fork();
-    if (!harms.has(harm)) continue;
-    for (std::uint64_t n = 0; n < times; ++n) {
-      Trouble trouble = draw(own, harm, nodes, end);
-      const bool away = harm == Harm::crash || harm == Harm::stop;
-      // Some go within a moment of each other: who heard the last words of the first may be the second.
-      const auto others = std::ranges::find_if(
-          troubles, [](const Trouble& each) { return each.harm == Harm::crash || each.harm == Harm::stop; });
-      if (own.chance(0.3) && away && others != troubles.end()) {
-        const Moment begin = std::min(others->begin + own.between(Duration(0), 10ms), end * 3 / 4);
-        trouble.end = std::max(trouble.end, begin + 1ms);
-        trouble.begin = begin;
+// Faults are drawn as for a run of keyspaces. That is scaled to the arena's troubled time, which may be a few
+// round trips.
+std::vector<Fault> plan_of(Rng rng, const Setup& setup) {
+  constexpr Duration window = 1s;
+  const auto scaled = [&](Moment at) { return setup.troubled / 1000 * (at / 1ms); };
+  const double share = rng.chance(0.5) ? 0.85 : 0.5;  // of the kinds that this run has
+  std::vector<Fault> faults;
+  for (const FaultKind kind : known_faults().kinds()) {
+    Rng own = rng.fork();
+    if (!setup.harms.has(kind) || !own.chance(share)) continue;
+    const std::uint64_t layers = kind == FaultKind::stop ? own.between(1, 3) : 1;  // each has one stop
+    for (std::uint64_t layer = 0; layer < layers; ++layer) {
+      for (Fault fault : plan_faults(own, {kind}, window)) {
+        fault.from = scaled(fault.from * 3 / 4);
+        fault.until = scaled(fault.until);
+        if (takes_down(kind)) follow_closely(own, fault, faults, setup.troubled);
+        faults.push_back(fault);
       }
-      if (!away || down_during(troubles, trouble) < most_down) troubles.push_back(std::move(trouble));
     }
   }
-  return troubles;
+  std::ranges::stable_sort(faults, {}, &Fault::from);
+  return faults;
 }
 
-std::string to_string(const Trouble& trouble) {
-  const auto name = sim::to_string(trouble.harm);
-  const auto ms = [](Moment at) { return static_cast<double>(at.count()) / 1e6; };
-  std::string text = fmt::format("{} from {:.3f} ms", name, ms(trouble.begin));
-  if (trouble.harm != Harm::stop) text += fmt::format(" to {:.3f} ms", ms(trouble.end));
-  switch (trouble.harm) {
-    case Harm::loss:
-    case Harm::duplication:
-    case Harm::reordering: return text + fmt::format(", {:.0f} %", trouble.strength * 100);
-    case Harm::crash:
-    case Harm::stop:
-    case Harm::pause:
-    case Harm::one_way: return text + fmt::format(", node {}", trouble.node + 1);
-    case Harm::slow_disk:
-      return text + (trouble.wide ? ", all nodes" : fmt::format(", node {}", trouble.node + 1));
-    case Harm::cut:
-      return text + fmt::format(", node {} {} node {}", trouble.node + 1, trouble.wide ? "and" : "to",
-                                trouble.peer + 1);
-    case Harm::partition: {
-      text += ", nodes";
-      for (std::size_t i = 0; i < trouble.side.size(); ++i) {
-        if (trouble.side[i]) text += fmt::format(" {}", i + 1);
-      }
-      return text + " apart";
-    }
-    default: return text;
-  }
+Harm::Harm(Kernel& kernel, const Setup& setup, Rng rng)
+    : kernel_(&kernel), setup_(&setup), rng_(rng.fork()), faults_(plan_of(rng, setup)) {}
+
+void Harm::dispatch(Event&& event) {
+  const EventKind kind = event.kind;
+  const auto number = static_cast<std::uint32_t>(event.number);
+  injector_.dispatch(std::move(event));
+  if (kind != EventKind::fault && kind != EventKind::heal && kind != EventKind::again) return;
+  if (of_the_network(faults_[number].kind)) trace_links();
+  if (kind == EventKind::fault && plan_.coverage().in_effect(number))
+    struck_.push_back(to_string(faults_[number]) + whom(number));
 }
+
+void Harm::heal() {
+  injector_.heal();
+  if (!faults_.empty()) trace_links();
+}
+
+void Harm::trace_links() const {
+  if (kernel_->trace == nullptr) return;
+  kernel_->trace->links(kernel_->now,
+                        kernel_->network.cuts(static_cast<std::uint32_t>(kernel_->machines.size())));
+}
+
+std::string Harm::whom(std::uint32_t number) {
+  const Plan::Course& course = plan_.course(number);
+  if (course.everywhere) return ", all nodes";
+  if (course.machine != nullptr) return fmt::format(", node {}", course.machine->id().value);
+  if (faults_[number].kind != FaultKind::partition) return "";
+  std::string text = ", nodes";
+  const std::vector<bool> apart = sides(number);
+  for (std::size_t i = 0; i < apart.size(); ++i) {
+    if (apart[i]) text += fmt::format(" {}", i + 1);
+  }
+  return text + " apart";
+}
+
+std::vector<bool> Harm::sides() const {
+  for (std::uint32_t number = plan_.size(); number-- > 0;) {
+    if (faults_[number].kind == FaultKind::partition) return sides(number);
+  }
+  return {};
+}
+
+std::vector<bool> Harm::sides(std::uint32_t number) const {
+  const Split split = Split::draw(plan_.draws_of(number), setup_->nodes);
+  std::vector<bool> apart(setup_->nodes);
+  for (std::uint32_t i = 0; i < setup_->nodes; ++i) apart[i] = split.cuts(FaultKind::partition, 0, i);
+  return apart;
+}
+
+// Deaths.
+
+Machine* Harm::any_victim(Rng& rng) {
+  std::vector<Machine*> running;
+  for (const auto& machine : kernel_->machines) {
+    if (machine->up() && !doomed(machine->slot())) running.push_back(machine.get());
+  }
+  const std::size_t down = kernel_->machines.size() - running.size();
+  if (running.empty() || down >= setup_->faulty - setup_->traitors) return nullptr;
+  return running[rng.below(running.size())];
+}
+
+bool Harm::dooms(std::uint32_t number, Machine& machine) {
+  if (faults_[number].kind == FaultKind::stop) machine.write_off();  // the play knows it when it dies
+  doomed_[machine.slot()] = number;
+  plan_.go_on(setup_->round_trip / 2, number, machine.slot());
+  return true;
+}
+
+// Nothing has happened at the doomed.
+void Harm::go_on(std::uint32_t number, std::uint32_t slot) {
+  if (doomed(slot) && doomed_.at(slot) == number) fell(slot);
+}
+
+void Harm::over() {
+  while (!doomed_.empty()) fell(doomed_.begin()->first);
+}
+
+void Harm::fell(std::uint32_t slot) {
+  const Fault& fault = faults_[doomed_.at(slot)];
+  doomed_.erase(slot);
+  const Duration down = plan_.over() ? Duration(0) : std::max(fault.until - kernel_->now, Duration(0));
+  supervisor_.stop(*kernel_->machines[slot], Drive::Survival::any, "it crashed", down);
+}
+
+// The play may be first.
+void Harm::stopped(std::uint32_t slot) { doomed_.erase(slot); }
 
 }  // namespace quorate::sim::arena

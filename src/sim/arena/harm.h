@@ -1,54 +1,62 @@
-// What may go wrong around a protocol that stands by itself. Which of it a protocol must bear is part of what
-// it assumes (core/descriptor.h); the rest is for showing what it does not bear.
+// Aims the kernel's faults at an arena. Which of them a protocol must bear is part of what it assumes
+// (core/descriptor.h); the rest is for showing what it does not bear.
 #pragma once
 
-#include <array>
 #include <cstdint>
-#include <expected>
+#include <map>
+#include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
-#include "core/rng.h"
-#include "sim/faults/faults.h"
+#include "sim/arena/setup.h"
+#include "sim/faults/injector.h"
 
 namespace quorate::sim::arena {
 
-using Harm = FaultKind;
-using HarmSet = FaultSet;
+// The faults of a seed. One kind less changes no other.
+[[nodiscard]] std::vector<Fault> plan_of(Rng rng, const Setup& setup);
 
-// The kinds that an arena has, in the order in which a seed draws them. Its disks have no files to damage.
-inline constexpr std::array harm_kinds{Harm::loss,      Harm::duplication, Harm::reordering, Harm::delay,
-                                       Harm::partition, Harm::one_way,     Harm::crash,      Harm::stop,
-                                       Harm::pause,     Harm::drift,       Harm::slow_disk,  Harm::straggler,
-                                       Harm::cut};
-[[nodiscard]] HarmSet all_harms();
-[[nodiscard]] inline std::expected<HarmSet, std::string> parse_harms(std::string_view list, HarmSet usual) {
-  return HarmSet::parse(list, usual, all_harms(), all_harms());
-}
+class Harm final : public Targets {
+ public:
+  Harm(Kernel& kernel, const Setup& setup, Rng rng);
 
-[[nodiscard]] constexpr bool cuts_links(Harm harm) {
-  return harm == Harm::partition || harm == Harm::one_way || harm == Harm::cut;
-}
+  void lay() { plan_.lay(faults_, std::nullopt); }  // once the machines are there
+  void dispatch(Event&& event);                     // one of a fault, or of a machine
+  void heal();
+  [[nodiscard]] const std::vector<Fault>& faults() const { return faults_; }
+  [[nodiscard]] const std::vector<std::string>& struck() const { return struck_; }  // in words
 
-// One thing that goes wrong for a while.
-struct Trouble {
-  Harm harm{};
-  Moment begin{};
-  Moment end{};
-  std::uint32_t node = 0;  // of crash, stop, pause, one_way, slow_disk, cut
-  std::vector<bool> side;  // of partition: who stands on the one side
-  bool hears = false;      // of one_way
-  double strength = 0;     // of loss, duplication, reordering, straggler
-  std::uint32_t peer = 0;  // of cut: it does not hear `node`
-  bool wide = false;       // of cut: in both directions; of slow_disk: at all nodes
+  [[nodiscard]] Supervisor& supervisor() { return supervisor_; }
+  void spare(std::uint32_t slot) { spared_.insert(slot); }
+  [[nodiscard]] std::vector<bool> sides() const;  // of the last partition; empty if there is none
 
-  [[nodiscard]] bool cuts(std::uint32_t from, std::uint32_t to) const;
+  // A doomed process dies within its next step that does anything.
+  [[nodiscard]] bool doomed(std::uint32_t slot) const { return doomed_.contains(slot); }
+  void fell(std::uint32_t slot);
+  void stopped(std::uint32_t slot);
+
+ private:
+  [[nodiscard]] std::vector<bool> sides(std::uint32_t number) const;
+  [[nodiscard]] std::string whom(std::uint32_t number);
+  void trace_links() const;
+
+  [[nodiscard]] Bounds bounds() const override { return {.drift_ppm = 10'000, .few_crash = true}; }
+  [[nodiscard]] Machine* any_victim(Rng& rng) override;
+  [[nodiscard]] bool spares(std::uint32_t slot) const override { return spared_.contains(slot); }
+  [[nodiscard]] bool dooms(std::uint32_t number, Machine& machine) override;
+  void go_on(std::uint32_t number, std::uint32_t slot) override;
+  void over() override;
+
+  Kernel* kernel_;
+  const Setup* setup_;
+  Rng rng_;
+  std::vector<Fault> faults_;
+  Plan plan_{*kernel_, false};
+  Supervisor supervisor_{*kernel_, plan_, *this, rng_, std::nullopt};
+  Injector injector_{*kernel_, plan_, *this, supervisor_, rng_};
+  std::set<std::uint32_t> spared_;
+  std::map<std::uint32_t, std::uint32_t> doomed_;  // by slot, the fault
+  std::vector<std::string> struck_;
 };
-
-// Troubles of these kinds before `end`. Never more than `most_down` nodes are down or gone at one time.
-[[nodiscard]] std::vector<Trouble> plan(Rng& rng, HarmSet harms, std::uint32_t nodes, std::uint32_t most_down,
-                                        Moment end);
-[[nodiscard]] std::string to_string(const Trouble& trouble);
 
 }  // namespace quorate::sim::arena

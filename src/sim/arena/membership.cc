@@ -19,7 +19,8 @@ namespace {
 using Members = dissemination::Protocol;
 using dissemination::Standing;
 
-constexpr HarmSet in_time{Harm::duplication, Harm::reordering, Harm::crash, Harm::stop, Harm::drift};
+constexpr FaultSet in_time{FaultKind::duplication, FaultKind::reordering, FaultKind::crash, FaultKind::stop,
+                           FaultKind::drift};
 
 class MembersPlay final : public Play<Members> {
  public:
@@ -103,9 +104,9 @@ class MembersPlay final : public Play<Members> {
   // in the place of who is not heard.
   [[nodiscard]] static bool owes_accuracy(Arena<Members>& arena) {
     const auto& plan = arena.outcome().plan;
-    if (plan.size() == 1 && plan.front().harm == Harm::cut) return arena.size() >= 3;
+    if (plan.size() == 1 && plan.front().kind == FaultKind::cut) return arena.size() >= 3;
     return !arena.setup().link &&
-           std::ranges::all_of(plan, [](const Trouble& each) { return in_time.has(each.harm); });
+           std::ranges::all_of(plan, [](const Fault& each) { return in_time.has(each.kind); });
   }
   [[nodiscard]] std::size_t at(std::uint32_t by, std::uint32_t of) const {
     return std::size_t{by} * up_.size() + of;
@@ -149,7 +150,7 @@ Outcome run_membership(const Standalone& protocol, const Setup& setup, Trace* tr
   own.most_events = 100'000'000;
   // Among all kinds of trouble accuracy is hardly ever owed.
   if (own.harms == borne_by(protocol) && own.seed % 4 == 0)
-    own.harms = own.seed % 8 == 0 ? own.harms & in_time : HarmSet{Harm::cut};
+    own.harms = own.seed % 8 == 0 ? own.harms & in_time : FaultSet{FaultKind::cut};
   MembersPlay play(protocol);
   return Arena<Members>(own, play, trace).run();
 }

@@ -5,22 +5,25 @@
 
 namespace quorate::sim::arena {
 
-HarmSet borne_by(const Standalone& protocol) {
-  HarmSet harms = all_harms();
+FaultSet borne_by(const Standalone& protocol) {
+  FaultSet harms = known_faults();
   const Assumptions& assumes = protocol.assumes;
-  if (!assumes.recovery) harms.remove(Harm::crash);
-  if (assumes.all_return) harms.remove(Harm::stop);
+  if (!assumes.recovery) harms.remove(FaultKind::crash);
+  if (assumes.all_return) harms.remove(FaultKind::stop);
   if (assumes.every_message || assumes.synchronous) {
-    harms.remove(Harm::loss);
-    harms.remove(Harm::partition);
-    harms.remove(Harm::one_way);
-    harms.remove(Harm::cut);
+    harms.remove(FaultKind::loss);
+    harms.remove(FaultKind::partition);
+    harms.remove(FaultKind::one_way);
+    harms.remove(FaultKind::cut);
+    harms.remove(FaultKind::partial);
+    harms.remove(FaultKind::flapping);
   }
   if (assumes.synchronous) {
-    harms.remove(Harm::delay);
-    harms.remove(Harm::pause);
-    harms.remove(Harm::slow_disk);
-    harms.remove(Harm::straggler);
+    harms.remove(FaultKind::delay);
+    harms.remove(FaultKind::pause);
+    harms.remove(FaultKind::slow_disk);
+    harms.remove(FaultKind::straggler);
+    harms.remove(FaultKind::stall);
   }
   return harms;
 }

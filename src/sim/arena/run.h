@@ -12,7 +12,7 @@
 namespace quorate::sim::arena {
 
 // What may go wrong without breaking what the protocol takes for granted.
-[[nodiscard]] HarmSet borne_by(const Standalone& protocol);
+[[nodiscard]] FaultSet borne_by(const Standalone& protocol);
 
 // The most faulty ones that so many nodes survive.
 [[nodiscard]] std::uint32_t most_faulty(const Standalone& protocol, std::uint32_t nodes);

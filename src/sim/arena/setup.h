@@ -2,17 +2,29 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/bytes.h"
-#include "sim/arena/harm.h"
+#include "sim/faults/faults.h"
 #include "sim/kernel/clock.h"
 
 namespace quorate::sim::arena {
+
+// An arena's disks have no files to damage, its links keep no order, and it has no operators.
+[[nodiscard]] constexpr FaultSet known_faults() {
+  using enum FaultKind;
+  return {loss,  duplication, reordering, delay, partition, one_way,   partial, flapping,
+          drift, pause,       slow_disk,  crash, stop,      straggler, cut,     stall};
+}
+[[nodiscard]] inline std::expected<FaultSet, std::string> parse_harms(std::string_view list, FaultSet usual) {
+  return FaultSet::parse(list, usual, known_faults(), known_faults());
+}
 
 struct Setup {
   std::uint64_t seed = 1;
@@ -20,9 +32,8 @@ struct Setup {
   std::uint32_t faulty = 0;  // how many may be down, gone or traitors at one time; 0: as many as are survived
   std::uint32_t expected = 0;  // so many the nodes are told to bear; 0: as many as are survived
   std::uint32_t traitors = 0;  // of them
-  HarmSet harms;
-  Duration round_trip =
-      10ms;  // what protocols expect; a message arrives within half of it, but under Harm::delay
+  FaultSet harms;
+  Duration round_trip = 10ms;  // what protocols expect; a message arrives within half of it, unless delayed
   Duration sync_time = 500us;  // of a disk, in the mean
   Duration troubled{};         // for so long things go wrong; 0: as the family's play has it
   Duration patience = 60s;     // after healing, for what must happen then
@@ -49,7 +60,8 @@ struct Outcome {
   Moment healed{};
   Moment ended{};
   std::map<std::string, double> figures;  // the play's own measures, by name
-  std::vector<Trouble> plan;
+  std::vector<Fault> plan;
+  std::vector<std::string> struck;  // those of the plan that took effect, in words
   [[nodiscard]] bool ok() const { return property.empty(); }
 };
 

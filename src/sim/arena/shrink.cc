@@ -14,7 +14,7 @@ Setup shrink(const Standalone& protocol, Setup setup) {
     setup = std::move(candidate);
     return true;
   };
-  for (const Harm harm : harm_kinds) {
+  for (const FaultKind harm : known_faults().kinds()) {
     Setup candidate = setup;
     candidate.harms.remove(harm);
     if (candidate.harms != setup.harms) accept(std::move(candidate));

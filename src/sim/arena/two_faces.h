@@ -106,11 +106,8 @@ class TwoFaces final : public D {
 // The halves between which a partition of this run cuts, if there is one. Nothing cuts the traitors off.
 template <class D>
 typename TwoFaces<D>::Others halves(Arena<D>& arena, std::vector<bool> traitors) {
-  std::vector<bool> half(arena.size());
-  for (std::uint32_t i = 0; i < arena.size(); ++i) half[i] = i % 2 == 1;
-  for (const Trouble& trouble : arena.outcome().plan) {
-    if (trouble.harm == Harm::partition) half = trouble.side;
-  }
+  std::vector<bool> half = arena.sides();
+  while (half.size() < arena.size()) half.push_back(half.size() % 2 == 1);
   for (std::uint32_t i = 0; i < arena.size(); ++i) {
     if (traitors[i]) arena.spare(i);
   }

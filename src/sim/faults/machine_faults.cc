@@ -38,7 +38,9 @@ void MachineFaults::begin(std::uint32_t number, Rng& rng) {
   const Fault& fault = (*plan_)[number];
   if (fault.kind == FaultKind::restart_all) return restart_all(number, rng);
   const Duration lasts = fault.insists ? usual_length(fault.kind, rng) : fault.until - fault.from;
-  Machine* machine = destructive(fault.kind) ? targets_->any_victim(rng) : any_that_runs(rng);
+  const bool few =
+      destructive(fault.kind) || (fault.kind == FaultKind::crash && targets_->bounds().few_crash);
+  Machine* machine = few ? targets_->any_victim(rng) : any_that_runs(rng);
   if (machine == nullptr || machine->gone()) return;
   if ((!machine->up() || machine->halted()) && !strikes_at_rest(fault.kind)) return;
   plan_->course(number).machine = machine;
@@ -65,8 +67,9 @@ void MachineFaults::strike(std::uint32_t number, Machine& machine, Duration last
     case FaultKind::kill: return supervisor_->stop(machine, Drive::Survival::cached, "killed", lasts);
     case FaultKind::power_loss:
       return lose_power(rng.chance(0.8) ? Drive::Survival::any : Drive::Survival::none);
-    case FaultKind::crash: return lose_power(Drive::Survival::any);
-    case FaultKind::stop: return supervisor_->lose(machine);
+    case FaultKind::crash:
+      return targets_->dooms(number, machine) ? void() : lose_power(Drive::Survival::any);
+    case FaultKind::stop: return targets_->dooms(number, machine) ? void() : supervisor_->lose(machine);
     case FaultKind::stall: return machine.stall(true);
     case FaultKind::torn_write: return lose_power(Drive::Survival::torn);
     case FaultKind::reordered_writes: return lose_power(Drive::Survival::reordered);
@@ -114,7 +117,7 @@ void MachineFaults::slow_down(std::uint32_t number, bool on) {
   const Duration mean = Duration(1ms) + Duration(static_cast<std::int64_t>((*plan_)[number].intensity * 2e8));
   for (const auto& machine : kernel_->machines) {
     if (machine.get() != course.machine && !course.everywhere) continue;
-    on ? faulty_drive(*machine).set_sync_time(mean) : faulty_drive(*machine).sync_as_usual();
+    on ? machine->drive().set_sync_time(mean) : machine->drive().sync_as_usual();
   }
 }
 

@@ -4,24 +4,44 @@
 
 namespace quorate::sim {
 
+Split Split::draw(Rng rng, std::uint32_t machines) {
+  Split split{.side = rng.next()};
+  split.lone = static_cast<std::uint32_t>(rng.below(machines));
+  split.draw_manner(rng);
+  return split;
+}
+
+void Split::draw_manner(Rng& rng) {
+  direction = rng.below(3);
+  mute = rng.chance(0.5);
+  alone = rng.chance(0.5);
+  bridge = rng.chance(0.5);
+}
+
+bool Split::cuts(FaultKind kind, std::uint32_t from, std::uint32_t to) const {
+  const auto on_side = [this](std::uint32_t slot) { return (side >> slot % 64 & 1U) != 0; };
+  if (from == to) return false;
+  switch (kind) {
+    case FaultKind::one_way: return alone ? (mute ? from : to) == lone : on_side(from) && !on_side(to);
+    case FaultKind::isolation: return (from == lone && direction != 0) || (to == lone && direction != 1);
+    default: return alone ? from == lone || to == lone : on_side(from) != on_side(to);
+  }
+}
+
 void NetworkFaults::begin(std::uint32_t number, Rng& rng) {
   if (set_conditions(number, true)) return plan_->took_effect(number);
   const Fault& fault = (*plan_)[number];
-  Links links = draw_links(fault.kind, rng);
-  if (links.empty()) return;
-  if (fault.kind == FaultKind::cut || (fault.kind == FaultKind::partial &&
-                                       plan_->varies(number, 0.4))) {  // one link, in one direction or both
-    const auto [a, b] = links[rng.below(links.size())];
-    links = {{a, b}};
-    if (rng.chance(0.5)) links.emplace_back(b, a);
-  }
+  Network::Wall wall = draw_wall(number, rng);
+  if (!wall) return;
   plan_->took_effect(number);
   if (fault.kind == FaultKind::clog) {
-    for (const auto& [a, b] : links) kernel_->network.clog(a, b, fault.until);
+    const auto count = static_cast<std::uint32_t>(kernel_->machines.size());
+    for (std::uint32_t link = 0; link < count * count; ++link) {
+      if (wall(link / count, link % count)) kernel_->network.clog(link / count, link % count, fault.until);
+    }
     return;
   }
-  std::ranges::sort(links);
-  cuts_[number].links = std::move(links);
+  cuts_[number].wall = std::move(wall);
   set_cut(number, true);
   const bool comes_and_goes = fault.kind == FaultKind::isolation && rng.chance(0.5);
   if (fault.kind == FaultKind::flapping || comes_and_goes) flap(number);
@@ -46,7 +66,9 @@ bool NetworkFaults::set_conditions(std::uint32_t number, bool on) {
       }
       return true;
     case FaultKind::duplication: network.duplication = on ? 0.05 + 0.9 * i : 0; return true;
-    case FaultKind::reordering: network.reordering = on ? 0.1 + 0.9 * i : 0; return true;
+    case FaultKind::reordering:  // where frames come within a bound, they still do
+      (network.bound == Duration::max() ? network.reordering : network.scatter) = on ? 0.1 + 0.9 * i : 0;
+      return true;
     case FaultKind::undetected_corruption:
     case FaultKind::corruption: network.corruption = on ? 0.01 + 0.3 * i * i : 0; return true;
     case FaultKind::straggler:
@@ -62,29 +84,46 @@ bool NetworkFaults::set_conditions(std::uint32_t number, bool on) {
   }
 }
 
-NetworkFaults::Links NetworkFaults::draw_links(FaultKind kind, Rng& rng) const {
+Network::Wall NetworkFaults::draw_wall(std::uint32_t number, Rng& rng) {
+  const FaultKind kind = (*plan_)[number].kind;
   const auto count = static_cast<std::uint32_t>(kernel_->machines.size());
-  if (count < 2) return {};
-  const std::uint64_t side = rng.next();
-  const auto on_side = [&](std::uint32_t slot) { return (side >> slot % 64 & 1U) != 0; };
-  auto lone = static_cast<std::uint32_t>(rng.below(count));
-  if (kind == FaultKind::isolation && !draw_follower(rng, lone)) return {};
-  const std::uint64_t direction = rng.below(3);  // of an isolation
-  const bool mute = rng.chance(0.5);
-  const bool alone = rng.chance(0.5);
-  const bool bridge = rng.chance(0.5);  // partial: all pairs are cut but those of one node, else some pairs
-  const auto takes = [&](std::uint32_t a, std::uint32_t b) {
-    switch (kind) {
-      case FaultKind::clog: return rng.chance(0.3);
-      case FaultKind::one_way: return alone ? (mute ? a : b) == lone : on_side(a) && !on_side(b);
-      case FaultKind::isolation: return (a == lone && direction != 0) || (b == lone && direction != 1);
-      case FaultKind::partial: return a < b && (bridge ? a != lone && b != lone : rng.chance(0.4));
-      case FaultKind::cut: return a == lone;
-      default: return alone ? a == lone || b == lone : on_side(a) != on_side(b);
+  if (count < 2) return nullptr;
+  Split split{.side = rng.next()};
+  split.lone = static_cast<std::uint32_t>(rng.below(count));
+  if (kind == FaultKind::isolation && !draw_follower(rng, split.lone)) return nullptr;
+  split.draw_manner(rng);
+  if (kind != FaultKind::clog && kind != FaultKind::partial && kind != FaultKind::cut) {
+    for (std::uint32_t other = 1; other < count; ++other) {
+      if (split.cuts(kind, 0, other) || split.cuts(kind, other, 0) || split.cuts(kind, split.lone, other))
+        return [=](std::uint32_t from, std::uint32_t to) {
+          return std::max(from, to) < count && split.cuts(kind, from, to);
+        };
     }
+    return nullptr;  // all are on one side
+  }
+  Links links = draw_links(kind, split, rng);
+  if (links.empty()) return nullptr;
+  if (kind == FaultKind::cut || (kind == FaultKind::partial && plan_->varies(number, 0.4))) {
+    const auto [a, b] = links[rng.below(links.size())];  // one link, in one direction or both
+    links = {{a, b}};
+    if (rng.chance(0.5)) links.emplace_back(b, a);
+  }
+  std::ranges::sort(links);
+  return [links = std::move(links)](std::uint32_t from, std::uint32_t to) {
+    return std::ranges::binary_search(links, std::pair(from, to));
+  };
+}
+
+NetworkFaults::Links NetworkFaults::draw_links(FaultKind kind, const Split& split, Rng& rng) const {
+  const auto count = static_cast<std::uint32_t>(kernel_->machines.size());
+  const auto takes = [&](std::uint32_t a, std::uint32_t b) {
+    if (kind == FaultKind::clog) return rng.chance(0.3);
+    if (kind == FaultKind::cut) return true;
+    return a < b && (split.bridge ? a != split.lone && b != split.lone : rng.chance(0.4));
   };
   Links links;
   for (std::uint32_t a = 0; a < count; ++a) {
+    if (kind == FaultKind::cut && a != split.lone) continue;
     for (std::uint32_t b = 0; b < count; ++b) {
       if (a == b || !takes(a, b)) continue;
       links.emplace_back(a, b);
@@ -110,8 +149,8 @@ void NetworkFaults::set_cut(std::uint32_t number, bool on) {
   Cut& cut = cuts_.at(number);
   cut.now = on;
   if (!on) return kernel_->network.pull_down(number);
-  kernel_->network.build(number, [&links = cut.links](std::uint32_t from, std::uint32_t to) {
-    return std::ranges::binary_search(links, std::pair(from, to));
+  kernel_->network.build(number, [this, &wall = cut.wall](std::uint32_t from, std::uint32_t to) {
+    return wall(from, to) && !targets_->spares(from) && !targets_->spares(to);
   });
 }
 

@@ -6,6 +6,12 @@
 
 namespace quorate::sim {
 
+namespace {
+
+bool has_files(Machine& machine) { return dynamic_cast<FaultyDrive*>(&machine.drive()) != nullptr; }
+
+}  // namespace
+
 void Supervisor::start(Machine& machine) {
   if (machine.up() || !machine.ready()) return;
   const DiskFaults& faults = faulty_drive(machine).faults();
@@ -77,7 +83,7 @@ void Supervisor::look_after(Machine& machine) {
 // What is to work from now on is looked at first.
 void Supervisor::read_all_states() {
   for (const auto& machine : kernel_->machines) {
-    if (faulty_drive(*machine).read_all() || !machine->up()) continue;
+    if (!has_files(*machine) || faulty_drive(*machine).read_all() || !machine->up()) continue;
     faulty_drive(*machine).stop_unreadable();
     look_after(*machine);
   }
@@ -85,8 +91,8 @@ void Supervisor::read_all_states() {
 
 void Supervisor::bring_all_back() {
   for (const auto& machine : kernel_->machines) {
-    if (!crash_) faulty_drive(*machine).faults().disarm();
-    faulty_drive(*machine).sync_as_usual();
+    if (!crash_ && has_files(*machine)) faulty_drive(*machine).faults().disarm();
+    machine->drive().sync_as_usual();
     if (machine->up()) {
       machine->resume();
       if (machine->halted() && machine->up()) look_after(*machine);

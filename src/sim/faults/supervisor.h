@@ -1,5 +1,5 @@
 // Stops machines and starts them again, as a service manager and an operator do. A process may end, or refuse
-// to start, only for what its disk did. Each machine has a FaultyDrive.
+// to start, only for what its disk did. Only a FaultyDrive does such things.
 #pragma once
 
 #include <cstdint>

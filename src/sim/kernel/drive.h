@@ -41,7 +41,10 @@ class Drive : public node::Store {
   [[nodiscard]] virtual Duration flush_step(Rng& /*rng*/) { return {}; }  // until it is done, and until told
   [[nodiscard]] virtual Flushed flush(storage::Engine::FlushJob job, Rng& /*rng*/) { return {true, job()}; }
 
-  [[nodiscard]] virtual bool slow() const { return false; }  // by a fault
+  // What a fault does to it.
+  virtual void set_sync_time(Duration /*mean*/) {}
+  virtual void sync_as_usual() {}
+  [[nodiscard]] virtual bool slow() const { return false; }
 
   [[nodiscard]] std::string directory() const override { return "data"; }
   [[nodiscard]] std::string log_directory() const override { return "data/log"; }

@@ -31,8 +31,8 @@ class FaultyDrive final : public Drive {
   // For faults.
   [[nodiscard]] storage::MemoryDisk& disk() { return disk_; }
   [[nodiscard]] DiskFaults& faults() { return faults_; }
-  void set_sync_time(Duration mean) { sync_time_ = mean; }
-  void sync_as_usual() { sync_time_ = settings_.sync_time; }
+  void set_sync_time(Duration mean) override { sync_time_ = mean; }
+  void sync_as_usual() override { sync_time_ = settings_.sync_time; }
   void lose_state(const std::string& keyspace);  // while no process runs
   // Some rows can not be read from now on; false if the state has none.
   bool damage_state(const std::string& keyspace, Rng& rng);

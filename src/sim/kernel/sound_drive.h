@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "sim/judges/durable_shadow.h"
+#include "sim/kernel/draw.h"
 #include "sim/kernel/drive.h"
 
 namespace quorate::sim {
@@ -23,11 +24,14 @@ class SoundDrive final : public Drive {
     kept_.submitted(std::move(writes), group);
   }
   std::optional<Duration> until_sync(Rng& /*rng*/) override { return std::nullopt; }
-  std::expected<Duration, std::string> sync(Rng& /*rng*/) override {
+  std::expected<Duration, std::string> sync(Rng& rng) override {
     syncing_ = kept_.in_flight();
-    return sync_time_();
+    return sync_time_() + (slow() ? around(rng, slower_) : Duration());
   }
   void synced() override { kept_.synced(syncing_); }
+  void set_sync_time(Duration mean) override { slower_ = mean; }
+  void sync_as_usual() override { slower_ = {}; }
+  [[nodiscard]] bool slow() const override { return slower_ != Duration(); }
 
   Told<bool> holds_log() override { return true; }
   Told<std::vector<std::string>> states_held() override { return {}; }
@@ -50,6 +54,7 @@ class SoundDrive final : public Drive {
   }
 
   std::function<Duration()> sync_time_;
+  Duration slower_{};
   DurableShadow kept_;
   std::size_t syncing_ = 0;  // groups of writes
 };

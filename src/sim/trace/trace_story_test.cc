@@ -23,8 +23,8 @@ using ::testing::Not;
 // Three phases, parted: the two sides decide differently.
 arena::Setup parted() {
   arena::Setup setup;
-  setup.seed = 28;
-  setup.harms = {arena::Harm::partition};
+  setup.seed = 1872;
+  setup.harms = {FaultKind::partition};
   return setup;
 }
 const Standalone& three_phase() { return *registry::find_standalone("three_phase"); }
@@ -55,7 +55,9 @@ TEST(TraceStory, OfAViolationTheEndIsDrawn) {
 
 TEST(TraceStory, ATraceTellsStatesAndLinksWhereTheyChange) {
   Trace trace;
-  (void)run_seed(three_phase(), parted(), &trace);
+  arena::Setup setup = parted();
+  setup.seed = 2;  // whose partition ends
+  ASSERT_TRUE(run_seed(three_phase(), setup, &trace).ok());
   std::size_t cuts = 0;
   std::vector<std::string> states;
   EXPECT_TRUE(read_trace(trace.finish(), [&](const TraceLine& line) {
@@ -83,12 +85,12 @@ TEST(Readable, TextsStayAndHashesAreShort) {
 
 TEST(ArenaShrink, WhatIsNotNeededIsLeftOut) {
   arena::Setup setup = parted();
-  setup.harms = {arena::Harm::partition, arena::Harm::drift};
+  setup.harms = {FaultKind::partition, FaultKind::drift};
   while (run_seed(three_phase(), setup).ok()) ++setup.seed;
   const arena::Setup least = arena::shrink(three_phase(), setup);
   EXPECT_FALSE(run_seed(three_phase(), least).ok());
   EXPECT_EQ(least.seed, setup.seed);
-  EXPECT_TRUE(least.harms.has(arena::Harm::partition));  // without it nothing is violated
+  EXPECT_TRUE(least.harms.has(FaultKind::partition));  // without it nothing is violated
   EXPECT_NE(least.nodes, 0U);
 }
 
