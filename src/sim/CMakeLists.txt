@@ -32,8 +32,8 @@ quorate_library(sim
   DEPENDS quorate_world boost_json quorate_crypto quorate_registry quorate_standalone quorate_explore quorate_etcd_model quorate_znode_model quorate_consul_model quorate_redis_model quorate_ethereum_model quorate_core quorate_storage quorate_net quorate_replica quorate_check fmt::fmt PkgConfig::xxhash CLI11::CLI11)
 # Runs of a whole pool.
 quorate_library(pool_sim
-  SOURCES pool/clients.cc pool/command.cc pool/harm.cc pool/judge.cc pool/operators.cc pool/replica.cc pool/resident.cc
-          pool/rest.cc pool/run.cc pool/scene.cc pool/trials.cc
+  SOURCES pool/clients.cc pool/command.cc pool/harm.cc pool/judge.cc pool/operators.cc pool/patience.cc pool/replica.cc pool/resident.cc
+          pool/rest.cc pool/run.cc pool/scene.cc pool/skeptic.cc pool/trials.cc
   DEPENDS quorate_world quorate_cluster quorate_pool_protocols CLI11::CLI11)
 quorate_test(pool_sim SOURCES pool/run_test.cc DEPENDS quorate_pool_sim)
 # A run is the same on every machine: no fused multiply-add where others round twice.

@@ -96,6 +96,8 @@ void Clients::ask(const std::string& name, std::uint64_t key, OpKind kind, std::
     at->pool().route({row->serial, asked.kind, request},
                      [done](const replica::Outcome<Bytes>& outcome, NodeId) { done(outcome); });
   } else {
+    scene_->patience.asked(scene_->judge.group(name), keyspace->self(),
+                           [this, place] { return history_[place].returned.has_value(); });
     cluster::carry_out(*keyspace, asked, done);
   }
   at->machine().settle();

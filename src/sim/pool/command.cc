@@ -36,6 +36,8 @@ class Sweep {
                static_cast<double>(sum_.events) / 1e6);
     fmt::print("judged: {} leaders, {} entries; {} of {} kinds of fault struck\n", sum_.epochs,
                sum_.committed, sum_.struck.kinds().size(), options_->faults.kinds().size());
+    fmt::print("deposed leaders were asked {} times; {} requests were owed an answer\n", sum_.doubted,
+               sum_.owed);
     fmt::print("{} keyspaces lost their leader at rest; the slowest had another after {} ms\n", sum_.orphans,
                sum_.orphaned_for / 1ms);
     fmt::print("pool: {} seeds, {} passed, {} failed\n", begun_, begun_ - failed_, failed_);
@@ -56,6 +58,8 @@ class Sweep {
     sum_.nodes += result.nodes;
     sum_.keyspaces += result.keyspaces;
     sum_.erased += result.erased;
+    sum_.doubted += result.doubted;
+    sum_.owed += result.owed;
     sum_.epochs += result.epochs;
     sum_.committed += result.committed;
     for (const FaultKind kind : result.struck.kinds()) sum_.struck.add(kind);

@@ -14,6 +14,8 @@
 
 namespace quorate::sim::pool {
 
+class Resident;
+
 inline constexpr const char* directory_name = "(directory)";
 
 class Judge {
@@ -30,7 +32,9 @@ class Judge {
     bool founded = false;
     std::set<NodeId> opened;
     std::set<NodeId> erased;
-    Membership members;  // the latest that any replica has applied
+    std::map<NodeId, Resident*> homes;  // of all that were ever opened
+    Moment changed{};                   // a replica was opened, or has other members or another protocol
+    Membership members;                 // the latest that any replica has applied
     Place members_at;
   };
   Group& group(const std::string& name, const Descriptor& first);  // made at the first call

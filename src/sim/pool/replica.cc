@@ -17,6 +17,8 @@ bool Replica::runs_newer() const { return resident_->runs_newer(); }
 
 void Replica::opened(node::Keyspace& keyspace) {
   unsettled_ = false;
+  judges_->homes[id()] = resident_;
+  judges_->changed = scene_->kernel.now;
   scene_->judge.opened(*judges_, id(), keyspace.settings().initial, !resident_->is_starting());
   WatchedReplica::opened(keyspace);
 }
@@ -33,6 +35,12 @@ void Replica::sends_on(KeyspaceId channel, NodeId to, Bytes frame) {
   if (stamp) resident_->transmit(channel, to, runs_newer() ? newer::extend_variant(frame) : frame, *stamp);
 }
 
+void Replica::misses(std::uint32_t from) {
+  scene_->patience.harmed(from, machine().slot(), scene_->kernel.now);
+}
+
+void Replica::resumes() { scene_->skeptic.ask_if_deposed(*judges_, *this); }
+
 // Most replicas of a machine have no part in a turn.
 void Replica::turned() {
   if (has_news()) WatchedReplica::turned();
@@ -46,16 +54,19 @@ void Replica::turned() {
 void Replica::leader_changed(KeyspaceId /*keyspace*/, NodeId leader, Epoch /*epoch*/) {
   if (leader != id()) return;
   scene_->judge.elected(*judges_);
+  scene_->skeptic.elected(*judges_);
   scene_->reveals(FaultKind::leader_hunt, machine());
 }
 
 void Replica::membership_changed(KeyspaceId keyspace, const Membership& membership) {
   WatchedReplica::membership_changed(keyspace, membership);
+  judges_->changed = scene_->kernel.now;
   unsettled_ = true;
 }
 
 void Replica::generation_changed(KeyspaceId keyspace) {
   WatchedReplica::generation_changed(keyspace);
+  judges_->changed = scene_->kernel.now;
   unsettled_ = true;
 }
 

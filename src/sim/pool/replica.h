@@ -26,6 +26,8 @@ class Replica final : public WatchedReplica {
   // These two are only for a member that is a node. The pool carries the frames of seats.
   void sends_on(KeyspaceId channel, NodeId to, Bytes frame) override;
   void arrives(const Event& frame) override { hears(NodeId(frame.number), frame.stamp); }
+  void misses(std::uint32_t from) override;
+  void resumes() override;
   void turned() override;
   void leader_changed(KeyspaceId keyspace, NodeId leader, Epoch epoch) override;
   void membership_changed(KeyspaceId keyspace, const Membership& membership) override;

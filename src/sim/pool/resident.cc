@@ -136,6 +136,12 @@ void Resident::recovered(KeyspaceId keyspace, const Recovered& log, Index applie
   replica(member).recovered(keyspace, log, applied);
 }
 
+void Resident::misses(std::uint32_t from) {
+  scene_->patience.harmed(from, machine_->slot(), scene_->kernel.now);
+}
+void Resident::harmed(Moment until) { scene_->patience.harmed(machine_->slot(), until); }
+void Resident::resumes() { harmed(scene_->kernel.now); }
+
 void Resident::turned() {
   if (std::exchange(starting_, false)) scene_->judge.copy_at(id(), pool_->atlas(), false);
 }
@@ -191,6 +197,7 @@ void Resident::transmit(KeyspaceId channel, NodeId to, Bytes frame, ReadJudge::S
     return kernel.verdict.fail("addresses",
                                fmt::format("node {} sends to {:x}, which is no node", id().value, to.value));
   auto fate = kernel.network.send(kernel.now, machine_->slot(), slot_of(to));
+  scene_->patience.sent(machine_->slot(), slot_of(to), fate);
   // The router rests on what real links promise: no frame comes twice.
   if (const auto cover = codec::decode<Cover>(frame);
       fate.count > 1 && cover && cover->holds<cluster::Asked>())

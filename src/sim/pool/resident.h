@@ -50,6 +50,9 @@ class Resident final : public Tenant, private cluster::Listener {
   void sends(NodeId /*to*/, Bytes /*frame*/) override {}
   void sends_on(KeyspaceId channel, NodeId to, Bytes frame) override;
   void arrives(const Event& frame) override;
+  void misses(std::uint32_t from) override;
+  void harmed(Moment until) override;
+  void resumes() override;
   void turned() override;
   void say(Level level, const std::string& words) override;
   void recovered(KeyspaceId keyspace, const Recovered& log, Index applied) override;

@@ -37,6 +37,8 @@ struct Result {
   Duration orphaned_for{};         // until the last of them had another
   std::uint64_t epochs = 0;        // whose leaders were judged
   std::uint64_t committed = 0;     // entries that were
+  std::uint64_t doubted = 0;       // times that a deposed leader was asked for reads
+  std::uint64_t owed = 0;          // requests that no fault could have excused
   FaultSet struck;
 
   [[nodiscard]] bool ok() const { return property.empty(); }

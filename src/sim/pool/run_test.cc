@@ -13,11 +13,15 @@ TEST(PoolRun, SeedsPassAndMoveReplicas) {
     sum.acknowledged += result.acknowledged;
     sum.erased += result.erased;
     sum.orphans += result.orphans;
+    sum.doubted += result.doubted;
+    sum.owed += result.owed;
     sum.epochs += result.epochs;
     for (const FaultKind kind : result.struck.kinds()) sum.struck.add(kind);
   }
   EXPECT_GT(sum.acknowledged, 1000U);
   EXPECT_GT(sum.erased, 50U);
+  EXPECT_GT(sum.doubted, 10U);
+  EXPECT_GT(sum.owed, 100U);
   EXPECT_GT(sum.orphans, 0U);
   EXPECT_GT(sum.epochs, 100U) << "the judges of protocols have seen them";
   EXPECT_GT(sum.struck.kinds().size(), 30U);

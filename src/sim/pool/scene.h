@@ -10,8 +10,10 @@
 #include "sim/faults/injector.h"
 #include "sim/kernel/kernel.h"
 #include "sim/pool/judge.h"
+#include "sim/pool/patience.h"
 #include "sim/pool/resident.h"
 #include "sim/pool/run.h"
+#include "sim/pool/skeptic.h"
 
 namespace quorate::sim::pool {
 
@@ -66,6 +68,8 @@ class Scene {
   const Plot plot;
   Kernel kernel;
   Judge judge{kernel.verdict};
+  Skeptic skeptic{*this};
+  Patience patience{*this};
   std::vector<std::unique_ptr<Resident>> residents;
   Result result;
 
