@@ -176,18 +176,22 @@ TEST_P(Healing, AMemberThatLostItsLogVotesInANewGenerationOnly) {
     for (const std::size_t i : {1U, 2U}) cluster.change(i, GetParam());
     cluster.pass(200ms);
     std::set<std::uint64_t> spoke_in;
+    bool renews = false;  // until then the present generation goes on, and tempts
     cluster.passes = [&](NodeId from, NodeId, Bytes& frame) {
       if (const auto told = frame_of<ProtocolFrame>(frame); told && from == NodeId(4))
         spoke_in.insert(told->generation);
       if (const auto told = frame_of<Present>(frame); told && from == NodeId(1))
         frame = codec::encode(Frame(Present{told->incarnation, 0}));
-      return true;
+      const auto asked = frame_of<AskRenewal>(frame);
+      return renews || !asked || !asked->ends;
     };
     cluster.restart(3);
     EXPECT_TRUE(cluster.at(3).rejoining());
     cluster.pass(1ms);
     cluster[3].crash();
     cluster.restart(3);
+    cluster.pass(2s);
+    renews = true;
     cluster.pass(3s);
     EXPECT_THAT(spoke_in, ::testing::ElementsAre(2U));
     EXPECT_FALSE(cluster.at(3).rejoining());
