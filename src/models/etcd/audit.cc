@@ -47,6 +47,7 @@ class RowAudit final : public storage::Inspection {
     if (key.starts_with(node_prefix)) element(kind::node, key, value);
     if (key.starts_with(alarm_prefix)) element(kind::alarm, key, {});
     if (key.starts_with(signed_prefix)) element(kind::signers, key, value);
+    if (key.starts_with(extension_prefix)) element(kind::extension, key, value);
     if (key == users_row || key.starts_with(user_prefix) || key.starts_with(role_prefix))
       element(kind::users, key, value);
   }

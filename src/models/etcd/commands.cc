@@ -162,7 +162,11 @@ Error Implementation::compact(std::string_view request) {
   if (const Error error = users_.permits(caller_, Need::root); error != Error::none) return error;
   if (parsed->revision() <= state_.compacted) return Error::compacted;
   if (parsed->revision() > state_.revision) return Error::future_revision;
-  begin_compaction(state_, parsed->revision());
+  if (extension_ && extension_->keeps_history()) {
+    state_.compacted = parsed->revision();
+  } else {
+    begin_compaction(state_, parsed->revision());
+  }
   return Error::none;
 }
 
@@ -202,7 +206,8 @@ Stepwise<Error> Implementation::revoke(std::string_view request, Writer& writer,
     co_return error;
   if (leases_.find(parsed->id()) == nullptr) co_return Error::lease_not_found;
   LeaseEnd end(parsed->id(), writer);
-  while (!end.go_on(pace)) co_await Pause(pace);
+  while (!sharded() && !end.go_on(pace)) co_await Pause(pace);
+  if (sharded()) extension_->end_lease(parsed->id(), txn);
   leases_.remove(parsed->id(), state_, txn);
   ++activity_.leases_revoked;
   co_return Error::none;
@@ -222,7 +227,8 @@ Stepwise<Error> Implementation::tick(std::string_view request, storage::Transact
   for (const std::int64_t id : due) {
     Writer writer(state_, txn, sink(), scratch_, census_.get());
     LeaseEnd end(id, writer);
-    while (!end.go_on(pace)) co_await Pause(pace);
+    while (!sharded() && !end.go_on(pace)) co_await Pause(pace);
+    if (sharded()) extension_->end_lease(id, txn);
     leases_.remove(id, state_, txn);
     ++activity_.leases_expired;
     finish(writer);

@@ -38,6 +38,7 @@ void Implementation::open(storage::Engine& engine) {
   nodes_.load(engine);
   users_.load(engine);
   signers_.load(engine);
+  if (extension_) extension_->open(engine, state_);
   batch_.reset();
   changes_.clear();
   changes_complete_ = true;
@@ -59,6 +60,13 @@ std::optional<Bytes> Implementation::begin(const Bytes& command, storage::Transa
   std::string_view all = command.view();
   if (!take_caller(all, caller_)) return result(Error::malformed);
   const auto op = all.empty() ? Op() : static_cast<Op>(all.front());
+  if (op == Op::extension && extension_ && !batch_ && !agreed_time_) {
+    pace.spend(Pace::of_a_command);
+    body_ = extension_->execute(command.slice(command.size() - all.size() + 1), txn).str();
+    return result(Error::none);
+  }
+  if (sharded() && (op == Op::put || op == Op::delete_range || op == Op::txn || op == Op::signed_batch))
+    return result(Error::sharded);
   if (op == Op::signed_batch) return begin_batch(command.slice(command.size() - all.size() + 1), pace);
   if (lacks_listed_key(op, all)) return result(Error::writer_not_listed);
   if (batch_) caller_ = batch_->caller();
@@ -87,6 +95,7 @@ void Implementation::committed(Index) {
   const std::vector<Change> changes = std::exchange(changes_, {});
   const bool complete = std::exchange(changes_complete_, true);
   hub_.commit(changes, complete, visible_.revision, visible_.compacted);
+  if (extension_) extension_->committed();
 }
 
 // Time is logged only while it matters: for leases, and for a compaction that waits to be carried out.
@@ -162,7 +171,12 @@ Bytes Implementation::result(Error error) {
 }
 
 std::unique_ptr<EtcdModel> EtcdModel::create(std::size_t most_answer_bytes) {
-  return std::make_unique<Implementation>(most_answer_bytes);
+  return create(most_answer_bytes, nullptr);
+}
+
+std::unique_ptr<EtcdModel> EtcdModel::create(std::size_t most_answer_bytes,
+                                             std::unique_ptr<Extension> extension) {
+  return std::make_unique<Implementation>(most_answer_bytes, std::move(extension));
 }
 
 Bytes command(Op op, std::string_view request) {

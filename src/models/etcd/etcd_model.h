@@ -69,6 +69,8 @@ enum class Op : std::uint8_t {
   snapshot = 35,            // the name under which nodes offer it
   list_writers = 36,        // nothing
   set_writers = 37,         // codec: Writers
+  // Never within one.
+  extension = 40,  // extension.h
 };
 
 using models::longest_tick;
@@ -116,6 +118,10 @@ enum class Error : std::uint8_t {
   auth_old_revision,  // users or roles have changed since the caller proved who it is
   invalid_auth_management,
   writer_not_listed,  // only listed client keys may write (signers.h)
+  sharded,            // the keys are in shards, and not here (extension.h); nothing happened
+  // Of a sharded keyspace. The body of the result says why.
+  unavailable,
+  refused,
 };
 
 // `body` is the response's protobuf encoding without its header (field 1 of every response): the API writes
@@ -170,7 +176,17 @@ class WatchHub {
   virtual WatchBatch poll(WatchId id, std::size_t max_bytes) = 0;
   // True when the watcher has seen everything up to the current revision.
   [[nodiscard]] virtual bool synced(WatchId id) const = 0;
+  // The watcher has seen everything up to this revision; 0: it is behind, and has events to take. If that is
+  // less than `wanted`, `ready` is called once there is a reason to ask again.
+  [[nodiscard]] virtual std::int64_t reached(WatchId /*id*/, std::int64_t /*wanted*/) { return 0; }
   [[nodiscard]] virtual std::size_t size() const = 0;
+};
+
+// A watcher on its way to another hub. `spec` starts with the first revision that it has not seen.
+struct MovedWatcher {
+  WatchId id = 0;
+  WatchSpec spec;
+  std::move_only_function<void()> ready;
 };
 
 struct Alarm {
@@ -217,6 +233,7 @@ using Reading = std::variant<Result, LongRead>;
 // Whether every row of the state is as it was written; also long, and on any thread.
 using Audit = std::move_only_function<bool()>;
 
+class Extension;
 class Signers;
 class Users;
 class UsersObserver;
@@ -226,6 +243,8 @@ class EtcdModel : public Model {
   // `most_answer_bytes`: of one answer to a read that is no command; too_large beyond. A message can not hold
   // more than twice what is given by default.
   static std::unique_ptr<EtcdModel> create(std::size_t most_answer_bytes = std::size_t{1} << 30U);
+  static std::unique_ptr<EtcdModel> create(std::size_t most_answer_bytes,
+                                           std::unique_ptr<Extension> extension);
 
   // Reads of the applied state. query() takes an Op-less RangeRequest and gives an encoded Result.
   virtual Result range(const etcdserverpb::RangeRequest& request) = 0;
@@ -258,6 +277,9 @@ class EtcdModel : public Model {
   [[nodiscard]] virtual const Users& users() const = 0;
   virtual void observe_users(UsersObserver* /*observer*/) {}  // null: nobody
   [[nodiscard]] virtual Signers* signers() { return nullptr; }
+  [[nodiscard]] virtual Extension* extension() { return nullptr; }
+  // The keys went to shards behind that revision. watches() has nobody from then on.
+  [[nodiscard]] virtual std::vector<MovedWatcher> move_watchers(std::int64_t /*revision*/) { return {}; }
 };
 
 }  // namespace quorate::models::etcd

@@ -11,6 +11,7 @@
 
 #include "models/etcd/alarms.h"
 #include "models/etcd/etcd_model.h"
+#include "models/etcd/extension.h"
 #include "models/etcd/leases.h"
 #include "models/etcd/nodes.h"
 #include "models/etcd/permits.h"
@@ -32,7 +33,8 @@ Message* parse(google::protobuf::Arena& arena, std::string_view request) {
 
 class Implementation final : public EtcdModel {
  public:
-  explicit Implementation(std::size_t most_answer_bytes) : most_answer_bytes_(most_answer_bytes) {}
+  Implementation(std::size_t most_answer_bytes, std::unique_ptr<Extension> extension)
+      : most_answer_bytes_(most_answer_bytes), extension_(std::move(extension)) {}
 
   void open(storage::Engine& engine) override;
   std::optional<Bytes> begin_at(const Place& place, const Bytes& command, storage::Transaction& txn,
@@ -80,16 +82,25 @@ class Implementation final : public EtcdModel {
   void observe_users(UsersObserver* observer) override { observer_ = observer; }
   [[nodiscard]] Signers* signers() override { return &signers_; }
   [[nodiscard]] std::vector<std::string> abilities() const override {
-    return {"users", signed_clients_ability};
+    std::vector<std::string> all{"users", signed_clients_ability};
+    if (extension_) all.emplace_back(shards_ability);
+    return all;
   }
   [[nodiscard]] std::vector<std::string> relies_on() const override {
     std::vector<std::string> used;
     if (!users_.untouched()) used.emplace_back("users");
     if (!signers_.untouched()) used.emplace_back(signed_clients_ability);
+    if (extension_ && !extension_->untouched()) used.emplace_back(shards_ability);
     return used;
+  }
+  [[nodiscard]] Extension* extension() override { return extension_.get(); }
+  [[nodiscard]] std::vector<MovedWatcher> move_watchers(std::int64_t revision) override {
+    return hub_.move_out(revision);
   }
 
  private:
+  [[nodiscard]] bool sharded() const { return extension_ && extension_->sharded(); }
+
   // queries.cc
   [[nodiscard]] View view(Effort* effort = nullptr) const {
     return {*engine_, visible_.revision, visible_.compacted, effort, !work_.has_value(), census_.get()};
@@ -151,6 +162,7 @@ class Implementation final : public EtcdModel {
   [[nodiscard]] Bytes hand_receipt(const std::string& name, const Bytes& receipt) const;
 
   const std::size_t most_answer_bytes_;
+  std::unique_ptr<Extension> extension_;
   storage::Engine* engine_ = nullptr;
   std::optional<Duration> agreed_time_;  // of the command at hand
   NodeId origin_;                        // likewise

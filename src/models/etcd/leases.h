@@ -48,6 +48,8 @@ class Leases {
   // The ones that are due, earliest first, ties by id; at most `limit`.
   [[nodiscard]] std::vector<std::int64_t> expired(Duration log_time, std::size_t limit) const;
 
+  // For a shard, which stores no leases: this one exists. Only find() may be used then.
+  void assume(std::int64_t id) { by_id_.try_emplace(id); }
   // Grants or renews.
   void set(std::int64_t id, std::int64_t ttl, State& state, storage::Transaction& txn);
   // Begins the time of one lease that the last tick begins with; false if there is none.

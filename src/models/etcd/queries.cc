@@ -27,6 +27,7 @@ Bytes Implementation::query(const Bytes& request) {
 
 Result Implementation::range(const etcdserverpb::RangeRequest& request) {
   ++activity_.ranges;
+  if (sharded()) return answer(Error::sharded, {});
   if (const Error error = validate(request); error != Error::none) return answer(error, {});
   Effort most(SIZE_MAX, most_answer_bytes_);
   std::string body;
@@ -36,6 +37,7 @@ Result Implementation::range(const etcdserverpb::RangeRequest& request) {
 
 Reading Implementation::begin_range(const etcdserverpb::RangeRequest& request) {
   ++activity_.ranges;
+  if (sharded()) return answer(Error::sharded, {});
   if (const Error error = validate(request); error != Error::none) return answer(error, {});
   if (const Error error = check_revision(request.revision(), view()); error != Error::none)
     return answer(error, {});
@@ -50,6 +52,7 @@ Reading Implementation::begin_range(const etcdserverpb::RangeRequest& request) {
 Result Implementation::range_part(const etcdserverpb::RangeRequest& request, RangeCursor& cursor,
                                   std::size_t max_bytes) {
   if (cursor.next.empty()) ++activity_.ranges;
+  if (sharded()) return answer(Error::sharded, {});
   if (const Error error = validate(request); error != Error::none) return answer(error, {});
   std::string body;
   const Error error = read_range_part(request, view(), cursor, max_bytes, body);
@@ -60,6 +63,7 @@ Result Implementation::range_part(const etcdserverpb::RangeRequest& request, Ran
 
 Result Implementation::read_txn(const etcdserverpb::TxnRequest& request) {
   ++activity_.transactions;
+  if (sharded()) return answer(Error::sharded, {});
   if (const Error error = validate(request); error != Error::none) return answer(error, {});
   if (has_writes(request)) return answer(Error::malformed, {});
   Effort most(SIZE_MAX, most_answer_bytes_);
@@ -70,6 +74,7 @@ Result Implementation::read_txn(const etcdserverpb::TxnRequest& request) {
 
 Reading Implementation::begin_read_txn(const etcdserverpb::TxnRequest& request) {
   ++activity_.transactions;
+  if (sharded()) return answer(Error::sharded, {});
   if (const Error error = validate(request); error != Error::none) return answer(error, {});
   if (has_writes(request)) return answer(Error::malformed, {});
   Effort quick(quick_rows, std::min(quick_bytes, most_answer_bytes_), quick_passed);
@@ -90,7 +95,7 @@ Result Implementation::lease_time_to_live(const etcdserverpb::LeaseTimeToLiveReq
   }
   wire::append_int(body, 3, Leases::seconds_left(*lease, state_.log_time));
   wire::append_int(body, 4, lease->ttl);
-  if (request.keys()) {
+  if (request.keys() && !sharded()) {
     for (const auto& key : attached_keys(*engine_, request.id())) wire::append_message(body, 5, key);
   }
   return answer(Error::none, std::move(body));
@@ -107,6 +112,7 @@ Result Implementation::lease_leases() {
 }
 
 Result Implementation::hash_kv(const etcdserverpb::HashKVRequest& request) {
+  if (sharded()) return answer(Error::sharded, {});
   if (const Error error = check_revision(request.revision(), view()); error != Error::none)
     return answer(error, {});
   const std::int64_t revision = request.revision() > 0 ? request.revision() : visible_.revision;

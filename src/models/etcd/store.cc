@@ -104,7 +104,7 @@ void Writer::put(std::string_view key, std::string_view value, std::int64_t leas
     ++state_.keys;
   }
   attach(key, before.lease, lease);
-  record({revision, subs_++}, false, key, after, old, before);
+  record({revision, next_sub()}, false, key, after, old, before);
 }
 
 void Writer::erase(std::string_view key, std::string_view old) {
@@ -112,7 +112,7 @@ void Writer::erase(std::string_view key, std::string_view old) {
   const std::int64_t revision = state_.revision + 1;
   attach(key, before.lease, 0);
   --state_.keys;
-  record({revision, subs_++}, true, key, {.mod = revision}, old, before);
+  record({revision, next_sub()}, true, key, {.mod = revision}, old, before);
 }
 
 // The record before may be gone with a compaction there.

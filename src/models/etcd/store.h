@@ -82,6 +82,8 @@ class Writer {
   void erase(std::string_view key, std::string_view old);
   // Takes an event over as another store had it, and where; they come in order. Nobody is told.
   void adopt(Position at, bool deleted, std::string_view key, const Record& after);
+  // The next change gets at least this sub: other shards make those in between.
+  void skip_to(std::uint32_t sub) { least_sub_ = sub; }
   // Makes the new revision the store's; the command's further changes, if any, get a next one.
   void finish();
 
@@ -98,6 +100,10 @@ class Writer {
   [[nodiscard]] Scratch& scratch() { return scratch_; }
 
  private:
+  std::uint32_t next_sub() {
+    if (subs_ < least_sub_) subs_ = least_sub_;
+    return subs_++;
+  }
   void attach(std::string_view key, std::int64_t from, std::int64_t to);
   void record(Position at, bool deleted, std::string_view key, const Record& after, std::string_view old,
               const Record& before);
@@ -108,6 +114,7 @@ class Writer {
   ChangeSink sink_;
   storage::Census* census_;
   std::uint32_t subs_ = 0;
+  std::uint32_t least_sub_ = 0;
   std::uint64_t puts_ = 0;
   std::uint64_t put_bytes_ = 0;
   std::uint64_t deletions_ = 0;

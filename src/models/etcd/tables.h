@@ -28,12 +28,14 @@ inline constexpr std::string_view users_row = "auth";
 inline constexpr std::string_view user_prefix = "user";
 inline constexpr std::string_view role_prefix = "role";
 inline constexpr std::string_view signed_prefix = "signed/";
+inline constexpr std::string_view extension_prefix = "shards/";
 namespace kind {
 inline constexpr char lease = '\2';
 inline constexpr char node = '\3';
 inline constexpr char alarm = '\4';
 inline constexpr char users = '\5';
 inline constexpr char signers = 'S';
+inline constexpr char extension = 'H';
 }  // namespace kind
 
 inline constexpr std::size_t event_overhead = 12;  // its key's bytes, counted with it

@@ -87,6 +87,20 @@ void Hub::remove(WatchId id) {
   watchers_.erase(it);
 }
 
+std::vector<MovedWatcher> Hub::move_out(std::int64_t revision) {
+  std::vector<MovedWatcher> moved;
+  for (auto& [id, watcher] : watchers_) {
+    unindex(watcher);
+    const bool queued = watcher.head != watcher.queue.size();
+    watcher.spec.start_revision = watcher.lagging ? watcher.next
+                                  : queued        ? watcher.queue[watcher.head].revision
+                                                  : std::max(watcher.next, std::min(revision, revision_) + 1);
+    moved.push_back({id, std::move(watcher.spec), std::move(watcher.ready)});
+  }
+  watchers_.clear();
+  return moved;
+}
+
 void Hub::index(Watcher& watcher) {
   if (std::exchange(watcher.indexed, true)) return;
   if (watcher.range.kind == KeyRange::Kind::point) {

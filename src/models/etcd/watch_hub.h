@@ -39,6 +39,10 @@ class Hub final : public WatchHub {
   void remove(WatchId id) override;
   WatchBatch poll(WatchId id, std::size_t max_bytes) override;
   [[nodiscard]] bool synced(WatchId id) const override;
+  [[nodiscard]] std::int64_t reached(WatchId id, std::int64_t /*wanted*/) override {
+    return synced(id) ? revision_ : 0;
+  }
+  [[nodiscard]] std::vector<MovedWatcher> move_out(std::int64_t revision);  // of the last change here
   [[nodiscard]] std::size_t size() const override { return watchers_.size(); }
 
   // The first of the changes of a command that is not through yet, up to about `most` times that one of them

@@ -1,0 +1,315 @@
+#include <gmock/gmock.h>
+
+#include "core/codec.h"
+#include "models/etcd/audit.h"
+#include "shard/testing/requests.h"
+#include "shard/testing/world.h"
+
+namespace quorate::shard::testing {
+namespace {
+
+using ::testing::HasSubstr;
+
+const std::string to_the_end(1, '\0');
+
+// Requests of every kind, on the keys "a" to "l".
+class Dice {
+ public:
+  explicit Dice(std::uint64_t seed) : rng(seed) {}
+  std::string key() { return std::string(1, static_cast<char>('a' + rng.below(12))); }
+  template <class Request>
+  void span(Request& request) {
+    request.set_key(key());
+    if (rng.chance(0.6)) request.set_range_end(rng.chance(0.3) ? to_the_end : key());
+  }
+  Revision revision() { return std::max<Revision>(1, now + 1 - static_cast<Revision>(rng.below(25))); }
+  LeaseId lease() { return static_cast<LeaseId>(rng.between(1, 3)); }
+
+  pb::RangeRequest range() {
+    pb::RangeRequest range;
+    span(range);
+    if (rng.chance(0.5)) range.set_limit(static_cast<std::int64_t>(rng.below(5)));
+    if (rng.chance(0.2)) range.set_revision(revision());
+    if (rng.chance(0.4)) range.set_sort_order(static_cast<pb::RangeRequest::SortOrder>(rng.below(3)));
+    if (rng.chance(0.4)) range.set_sort_target(static_cast<pb::RangeRequest::SortTarget>(rng.below(5)));
+    if (rng.chance(0.1)) range.set_min_mod_revision(revision());
+    if (rng.chance(0.1)) range.set_max_create_revision(revision());
+    range.set_keys_only(rng.chance(0.2));
+    range.set_count_only(rng.chance(0.1));
+    return range;
+  }
+  pb::PutRequest put() {
+    pb::PutRequest put = put_of(key(), key(), rng.chance(0.2) ? lease() : 0);
+    if (rng.chance(0.05)) put.clear_value(), put.set_ignore_value(true);
+    if (rng.chance(0.05)) put.set_ignore_lease(true);
+    return put;
+  }
+  pb::DeleteRangeRequest deletion() {
+    pb::DeleteRangeRequest deletion;
+    span(deletion);
+    deletion.set_prev_kv(rng.chance(0.5));
+    return deletion;
+  }
+  pb::TxnRequest txn(bool writes, int depth = 0) {
+    pb::TxnRequest made;
+    for (std::uint64_t n = rng.below(3); n > 0; --n) {
+      auto& compare = *made.add_compare();
+      span(compare);
+      compare.set_result(static_cast<pb::Compare::CompareResult>(rng.below(4)));
+      compare.set_target(static_cast<pb::Compare::CompareTarget>(rng.below(4)));
+      if (compare.target() == pb::Compare::VALUE) compare.set_value(key());
+      if (compare.target() == pb::Compare::MOD) compare.set_mod_revision(revision());
+    }
+    for (auto* branch : {made.mutable_success(), made.mutable_failure()}) {
+      for (std::uint64_t n = rng.below(4); n > 0; --n) {
+        pb::RequestOp& op = *branch->Add();
+        const std::uint64_t kind = rng.below(writes ? 12 : 4);
+        if (kind == 0 && depth < 2) {
+          *op.mutable_request_txn() = txn(writes, depth + 1);
+        } else if (kind < 4) {
+          *op.mutable_request_range() = range();
+        } else if (kind < 11) {
+          *op.mutable_request_put() = put();
+        } else {
+          *op.mutable_request_delete_range() = deletion();
+        }
+      }
+    }
+    return made;
+  }
+
+  Rng rng;
+  Revision now = 1;
+};
+
+// A keyspace without shards. It wastes revisions on a key of its own, so that it has the same ones.
+struct Unsharded {
+  Unsharded() { model->open(*engine); }
+  Result apply(const Bytes& command) {
+    storage::Transaction txn(*engine);
+    const Bytes result = model->apply(command, txn);
+    model->settle(txn);
+    model->committed({});
+    return codec::decode<Result>(result).value();
+  }
+  void pass(Revision upto) {
+    while (model->revision() < upto) apply(command_of(etcd::Op::put, put_of("0", "")));
+  }
+  std::unique_ptr<storage::Engine> engine = storage::make_memory_engine();
+  std::unique_ptr<etcd::EtcdModel> model = etcd::EtcdModel::create();
+};
+
+template <class Response>
+std::string text_of(const Result& result) {
+  if (result.error != Error::none) return "error " + std::to_string(static_cast<int>(result.error));
+  return std::to_string(result.revision) + " " + response_in<Response>(result.body).ShortDebugString();
+}
+
+void take_all(etcd::WatchHub& hub, etcd::WatchId id, std::vector<std::string>& events) {
+  for (const Bytes& event : hub.poll(id, SIZE_MAX).events)
+    events.push_back(response_in<mvccpb::Event>(event).ShortDebugString());
+}
+
+class Shards : public ::testing::Test {
+ protected:
+  void begin(Policy policy = {}, std::uint64_t seed = 1) { world = std::make_unique<World>(seed, 1, policy); }
+  Node& node(std::size_t index = 0) { return *world->keyspaces[0]->nodes[index]; }
+  Group& group_of(const std::string& key) {
+    return *world->keyspaces[0]->shards.at(node().root().shard_of(key).id);
+  }
+  void split(std::vector<std::string> keys) {
+    ASSERT_EQ(world->await(node().gateway->split(std::move(keys))), "");
+  }
+  Result put(const std::string& key, const std::string& value = "v") {
+    return world->await(node().execute(command_of(etcd::Op::put, put_of(key, value))));
+  }
+  static Bytes put_both(const std::string& one, const std::string& other) {
+    pb::TxnRequest txn;
+    for (const auto& key : {one, other}) *txn.add_success()->mutable_request_put() = put_of(key, "v");
+    return command_of(etcd::Op::txn, txn);
+  }
+  void compare_with_one_group(std::uint64_t seed);
+
+  std::unique_ptr<World> world;
+};
+
+void Shards::compare_with_one_group(std::uint64_t seed) {
+  begin({}, seed);
+  Dice dice(seed);
+  Unsharded plain;
+  const etcd::WatchSpec spec{"a", to_the_end, 0, true};
+  const etcd::WatchId ours = node().watches().add(spec, nullptr);
+  const etcd::WatchId theirs = plain.model->watches().add(spec, nullptr);
+  std::vector<std::string> our_events;
+  std::vector<std::string> their_events;
+  const auto write = [&]<class Response>(const Bytes& command, Response) {
+    const Result result = world->await(node().execute(command));
+    plain.pass(node().root().revision() - 1);
+    return std::pair(text_of<Response>(result), text_of<Response>(plain.apply(command)));
+  };
+  for (int step = 0; step < 400; ++step) {
+    plain.pass(dice.now = node().root().revision());
+    const std::uint64_t kind = dice.rng.below(100);
+    std::pair<std::string, std::string> answers;
+    if (kind < 4 && step > 20) {
+      const auto shards = node().root().shards();
+      ASSERT_EQ(
+          world->await(shards.size() > 4 ? node().gateway->merge(shards[1 + dice.rng.below(4)]->span.begin)
+                                         : node().gateway->split({dice.key(), dice.key(), dice.key()})),
+          "");
+    } else if (kind < 10) {
+      write(kind < 8 ? grant_of(dice.lease(), 9999) : revocation_of(dice.lease()), pb::LeaseGrantResponse());
+    } else if (kind < 12) {
+      answers = write(compaction_of(dice.revision(), dice.rng.chance(0.5)), pb::CompactionResponse());
+    } else if (kind < 30) {
+      answers = write(command_of(etcd::Op::put, dice.put()), pb::PutResponse());
+    } else if (kind < 33) {
+      answers = write(command_of(etcd::Op::delete_range, dice.deletion()), pb::DeleteRangeResponse());
+    } else if (kind < 65) {
+      answers = write(command_of(etcd::Op::txn, dice.txn(true)), pb::TxnResponse());
+    } else if (kind < 80) {
+      const pb::TxnRequest txn = dice.txn(false);
+      answers = {text_of<pb::TxnResponse>(world->await(node(1).read(txn))),
+                 text_of<pb::TxnResponse>(plain.model->read_txn(txn))};
+    } else {
+      const pb::RangeRequest range = dice.range();
+      answers = {text_of<pb::RangeResponse>(world->await(node(2).read(range))),
+                 text_of<pb::RangeResponse>(plain.model->range(range))};
+    }
+    ASSERT_EQ(answers.first, answers.second) << "seed " << seed << ", step " << step << ", kind " << kind;
+    const auto level = [&] {
+      return take_all(node().watches(), ours, our_events), node().watches().synced(ours);
+    };
+    ASSERT_TRUE(world->run_until(level, 100ms)) << step;
+    take_all(plain.model->watches(), theirs, their_events);
+    ASSERT_EQ(std::exchange(our_events, {}), std::exchange(their_events, {}))
+        << "seed " << seed << ", step " << step;
+  }
+  const auto state = world->await(node().gateway->reads().gather());
+  ASSERT_TRUE(state);
+  EXPECT_EQ(storage::inspect(**state, *etcd::begin_inspection()), std::nullopt);
+  plain.pass(node().root().revision());
+  EXPECT_EQ(etcd::load_state(**state).keys,
+            response_in<pb::RangeResponse>(plain.model->range(range_of("a", to_the_end)).body).count());
+  EXPECT_EQ(world->audit(), "");
+}
+
+TEST_F(Shards, AnswerAndTellWatchersAsOneGroupDoes) {
+  for (std::uint64_t seed = 1; seed <= 8 && !HasFailure(); ++seed) compare_with_one_group(seed);
+}
+
+TEST_F(Shards, LeaveNoTraceInAKeyspaceThatHasNone) {
+  begin();
+  Unsharded plain;
+  plain.apply(command_of(etcd::Op::put, put_of("a", "v")));
+  put("a");
+  world->run_for(2s);
+  EXPECT_EQ(node().model().digest(), plain.model->digest());
+  EXPECT_THAT(node().model().relies_on(), ::testing::IsEmpty());
+}
+
+TEST_F(Shards, OneWithoutAQuorumStopsOnlyWhatTouchesIt) {
+  begin();
+  split({"h", "p"});
+  const etcd::WatchId watcher = node().watches().add({"a", "h"}, nullptr);
+  group_of("z").has_quorum = false;
+  EXPECT_EQ(put("z").body.str(),
+            "quorate: shard 3 (keys from \"p\" on) does not answer; the write may have been carried out");
+  EXPECT_THAT(world->await(node().read(range_of("a", to_the_end))).body.str(), HasSubstr("shard 3 "));
+  // A transaction that could not be decided does not hold the other shard.
+  const Future<Result> both = node().execute(put_both("a", "z"));
+  world->run_for(100ms);
+  const Instant begun = world->now;
+  EXPECT_EQ(put("a").error, Error::none);
+  EXPECT_EQ(world->await(node(1).execute(put_both("b", "i"))).error, Error::none);
+  EXPECT_LT(world->now - begun, 50ms);
+  EXPECT_THAT(world->await(both).body.str(),
+              HasSubstr("shard 3 (keys from \"p\" on) does not answer; nothing was written"));
+  EXPECT_EQ(node().watches().poll(watcher, SIZE_MAX).events.size(), 2U);
+  pb::RangeRequest stale = range_of("z");
+  stale.set_serializable(true);
+  EXPECT_EQ(world->await(node().gateway->reads().range(stale)).error, Error::none);
+}
+
+TEST_F(Shards, AnIdleOneHoldsNoWatcherBackAndIsNotAsked) {
+  begin();
+  split({"m"});
+  world->run_for(2s);
+  const etcd::WatchId watcher = node().watches().add({"a", to_the_end}, nullptr);
+  const std::uint64_t asked = group_of("z").requests;
+  const Revision revision = put("a").revision;
+  world->run_for(20ms);
+  EXPECT_THAT(node().watches().poll(watcher, SIZE_MAX).revisions, ::testing::ElementsAre(revision));
+  EXPECT_EQ(node().watches().reached(watcher, 0), revision);
+  EXPECT_EQ(group_of("z").requests, asked);
+}
+
+TEST_F(Shards, AWatcherThatTakesNothingForLongMissesNothing) {
+  begin();
+  split({"m"});
+  const etcd::WatchId watcher = node().watches().add({"a", to_the_end}, nullptr);
+  std::vector<Revision> written;
+  for (int i = 0; i < 40; ++i)
+    written.push_back(put(i % 2 == 0 ? "a" : "z", std::string(200'000, 'x')).revision);
+  std::vector<Revision> told;
+  world->run_until(
+      [&] {
+        for (const Revision revision : node().watches().poll(watcher, 1).revisions) told.push_back(revision);
+        return node().watches().synced(watcher);
+      },
+      5s);
+  EXPECT_EQ(told, written);
+}
+
+TEST_F(Shards, NoWriterStarvesOnAHotKey) {
+  begin();
+  split({"m"});
+  std::vector<Future<Result>> writes;
+  for (std::size_t i = 0; i < 90; ++i) {
+    writes.push_back(node(i % 3).execute(i % 5 == 0   ? command_of(etcd::Op::put, put_of("a", "v"))
+                                         : i % 2 == 0 ? put_both("a", "z")
+                                                      : put_both("z", "a")));
+  }
+  for (const Result& result : world->await(all_of(std::move(writes)))) EXPECT_EQ(result.error, Error::none);
+  EXPECT_EQ(response_in<pb::RangeResponse>(world->await(node().read(range_of("a"))).body).kvs(0).version(),
+            90);
+}
+
+TEST_F(Shards, SplitBySizeAndMergeWhenSmall) {
+  begin({.automatic = true, .bytes = 20'000});
+  for (int i = 0; i < 100; ++i) put("k" + std::to_string(i), std::string(1000, 'x'));
+  world->run_for(10s);
+  const Bytes hash = world->await(node().gateway->reads().hash(50)).body;
+  const auto listed = world->await(node().gateway->list());
+  EXPECT_GE(listed.size(), 6U);
+  for (const auto& each : listed) EXPECT_LE(each.standing.bytes, 20'000);
+  EXPECT_EQ(node().gateway->keeper().keys(), 100);
+  split({"k55x"});
+  EXPECT_EQ(world->await(node().gateway->reads().hash(50)).body, hash);
+  EXPECT_NE(world->await(node().gateway->reads().hash(51)).body.slice(0, 5), hash.slice(0, 5));
+  pb::DeleteRangeRequest all;
+  all.set_key("k");
+  all.set_range_end("l");
+  world->await(node().execute(command_of(etcd::Op::delete_range, all)));
+  world->await(node().execute(compaction_of(put("a").revision)));
+  world->run_for(4min);
+  EXPECT_EQ(node().root().shards().size(), 2U) << "an operator's cut stays";
+  EXPECT_EQ(world->audit(), "");
+}
+
+TEST_F(Shards, SplitByLoad) {
+  begin({.automatic = true, .load = 50});
+  for (int i = 0; node().root().shards().size() < 3; ++i) {
+    ASSERT_LT(i, 20'000);
+    put("k" + std::to_string(i % 10));
+  }
+}
+
+TEST_F(Shards, BeginWithAsManyAsWereAskedFor) {
+  begin({.automatic = true, .least = 8});
+  world->run_for(2min);
+  EXPECT_EQ(node().root().shards().size(), 8U);
+}
+
+}  // namespace
+}  // namespace quorate::shard::testing

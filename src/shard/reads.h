@@ -1,0 +1,57 @@
+// Reads of a sharded keyspace. Each is one snapshot, at the revision of the sequencer's replica here. It is
+// linearizable if that replica was fresh when the read began.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "api/proto/rpc.pb.h"
+#include "shard/reach.h"
+
+namespace quorate::shard {
+
+inline constexpr std::size_t most_gathered_bytes = std::size_t{1} << 30U;  // of one answer, or one snapshot
+
+class Reads {
+ public:
+  explicit Reads(Reach& reach) : reach_(reach), root_(reach.root) {}
+
+  Future<Result> range(etcdserverpb::RangeRequest request);
+  Future<Result> txn(etcdserverpb::TxnRequest request);  // without writes
+  Future<Result> hash(Revision revision);
+  // In order. Lease 0: those of all leases.
+  Future<Or<std::vector<std::string>>> lease_keys(LeaseId lease);
+  // The whole keyspace, as the state of one that is not sharded. It is held in memory.
+  Future<Or<std::shared_ptr<const storage::Reader>>> gather();
+
+ private:
+  struct Snapshot {
+    Revision at = 0;
+    Instant deadline{};
+    bool stale = false;    // an earlier one will do, if a shard is behind
+    Revision instead = 0;  // not 0: try this one
+    bool again = false;    // a shard was replaced, or has compacted it
+  };
+  struct Scanned {
+    Result result{};
+    etcd::RangeCursor cursor{};
+  };
+
+  // Each gives an error where it has set `instead` or `again`.
+  Future<Or<Bytes>> ask(ShardId shard, Question question, Snapshot& snapshot);
+  Future<Result> range_at(const etcdserverpb::RangeRequest& request, Snapshot& snapshot);
+  Future<Result> in_order(etcdserverpb::RangeRequest request, std::vector<ShardId> shards,
+                          Snapshot& snapshot);
+  Future<Scanned> scan(ShardId shard, Bytes request, etcd::RangeCursor cursor, Snapshot& snapshot);
+  Future<Result> merged(etcdserverpb::RangeRequest request, std::vector<ShardId> shards, Snapshot& snapshot);
+  Future<Result> txn_at(const etcdserverpb::TxnRequest& request, Snapshot& snapshot);
+  Future<Or<std::uint64_t>> hash_of(ShardId shard, Snapshot& snapshot);
+  [[nodiscard]] bool retries(Snapshot& snapshot) const;
+  [[nodiscard]] std::vector<ShardId> ids(const Span& span) const;
+
+  Reach& reach_;
+  const Sequencer& root_;
+};
+
+}  // namespace quorate::shard

@@ -1,0 +1,146 @@
+#include "shard/reshaper.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "shard/history.h"
+
+namespace quorate::shard {
+namespace {
+
+using Step = StepReshape::Step;
+
+// What is left to copy at the switch is what the keys wait for.
+constexpr std::int64_t few_events = 256;
+constexpr int most_rounds = 8;
+constexpr int timeouts_until_cancel = 8;
+
+}  // namespace
+
+Future<std::string> Reshaper::reshape(BeginReshape begin) {
+  if (!root_.sharded()) {
+    std::string objection = co_await reach_.host.permit_shards();
+    if (!objection.empty()) co_return objection;
+  }
+  const auto begun = co_await reach_.tell(std::move(begin), reach_.deadline());
+  if (!begun) co_return "the keyspace has no leader";
+  if (begun->number == 0)
+    co_return root_.reshape()
+        ? "shards are being split or merged: try again when that is over"
+        : fmt::format("the shards have changed meanwhile, or would be more than {}", most_shards);
+  while (root_.reshape() && root_.reshape()->number() == begun->number) {
+    tend();
+    co_await reach_.host.after(20ms);
+  }
+  co_return root_.knows(begun->number) || trouble_.empty() ? std::string() : trouble_;
+}
+
+void Reshaper::tend() {
+  if (!driving_ && root_.reshape()) drive(*root_.reshape());
+}
+
+Future<Nothing> Reshaper::drive(Reshape reshape) {
+  driving_ = true;
+  if (std::exchange(number_, reshape.number()) != number_) {
+    copied_.assign(reshape.targets.size(), Position());
+    moved_ = reach_.host.now();
+    trouble_.clear();
+  }
+  std::string trouble;
+  if (reshape.switched == 0) trouble = co_await fill(reshape);
+  if (is_current(reshape) && root_.reshape()->switched != 0) trouble = co_await finish(*root_.reshape());
+  if (!trouble.empty() && is_current(reshape)) {
+    if (std::exchange(trouble_, trouble) != trouble) reach_.host.warn("new shards have to wait: " + trouble);
+    // Other shards may need to be split. After the switch, the sequencer cancels nothing.
+    if (reach_.host.now() - moved_ > timeouts_until_cancel * reach_.settings.timeout)
+      co_await step(reshape, Step::cancel);
+    co_await reach_.host.after(reach_.settings.patience);
+  }
+  driving_ = false;
+  co_return Nothing();
+}
+
+Future<bool> Reshaper::step(const Reshape& reshape, Step step) {
+  const RootCommand command = StepReshape{reshape.number(), step};
+  const auto told = co_await reach_.tell(command, reach_.deadline());
+  co_return told.has_value();
+}
+
+// A sweep could remove a deletion after the put before it was copied.
+Future<std::string> Reshaper::await_sweep(ShardId source, Revision floor) {
+  for (Instant deadline = reach_.deadline(); reach_.host.now() < deadline;) {
+    Reply reply = co_await reach_.force(source, floor, deadline);
+    while (reply.status != Status::silent && reply.standing.sweeping) {
+      ShardCommand sweep = SweepOn();
+      reply = co_await reach_.send(source, std::move(sweep), reach_.deadline());
+      if (reply.status == Status::done) moved_ = reach_.host.now();
+    }
+    if (reply.status == Status::gone || reply.status == Status::silent) break;
+    if (reply.standing.compacted >= floor) co_return std::string();
+    co_await reach_.host.after(20ms);
+  }
+  co_return fmt::format("shard {} does not answer", source);
+}
+
+Future<std::string> Reshaper::fill(Reshape reshape) {
+  std::vector<Future<std::string>> begun;
+  for (const Shard& target : reshape.targets) begun.push_back(reach_.host.create_group(target.id));
+  for (const ShardId source : reshape.sources) begun.push_back(await_sweep(source, reshape.floor));
+  const std::vector<std::string> troubles = co_await all_of(std::move(begun));
+  for (const std::string& trouble : troubles) {
+    if (!trouble.empty()) co_return trouble;
+  }
+  while (is_current(reshape) && reshape.sources.empty() && root_.state().sweep_to != 0)
+    co_await reach_.host.after(20ms);
+  std::int64_t events = few_events + 1;
+  for (int round = 0; round < most_rounds && (round < 2 || events > few_events); ++round) {
+    if (!is_current(reshape) || root_.reshape()->switched != 0) co_return std::string();
+    events = co_await copy_all(reshape, root_.revision());
+    if (events < 0) co_return "a shard, old or new, does not answer";
+  }
+  co_await step(reshape, Step::switch_over);
+  co_return std::string();
+}
+
+Future<std::string> Reshaper::finish(Reshape reshape) {
+  const std::int64_t events = co_await copy_all(reshape, reshape.switched);
+  if (events < 0) co_return "a shard, old or new, does not answer";
+  co_await step(reshape, Step::finish);
+  co_return std::string();
+}
+
+Future<std::int64_t> Reshaper::copy_all(const Reshape& reshape, Revision upto) {
+  std::vector<Future<std::int64_t>> copies;
+  for (std::size_t i = 0; i < reshape.targets.size(); ++i)
+    copies.push_back(copy(reshape, i, upto, copied_[i]));
+  const std::vector<std::int64_t> events = co_await all_of(std::move(copies));
+  co_return std::ranges::min(events) < 0 ? -1 : std::ranges::max(events);
+}
+
+// A target takes a page only where the one before it ended, and tells where that is.
+Future<std::int64_t> Reshaper::copy(const Reshape& reshape, std::size_t target, Revision upto,
+                                    Position& from) {
+  const Shard& shard = reshape.targets[target];
+  for (std::int64_t events = 0; is_current(reshape);) {
+    const AskHistory history{shard.span, from, true};
+    std::expected<Page, Reply> page;
+    if (reshape.sources.empty()) {
+      page = read_page(root_.rows(), history, upto, 0);
+    } else {
+      page = co_await reach_.page(reshape.sources, history, upto, 0, reach_.deadline());
+    }
+    if (!page || !is_current(reshape)) break;
+    events += std::ssize(page->events);
+    const bool all = page->next.revision > upto;
+    ShardCommand adopt = Adopt{from, page->next, std::move(page->events), all ? reshape.switched : 0};
+    const Reply reply = co_await reach_.send(shard.id, std::move(adopt), reach_.deadline());
+    if (reply.status != Status::done) break;
+    if (std::exchange(from, reply.standing.copied) != from) moved_ = reach_.host.now();
+    if (reshape.switched != 0 ? reply.standing.closed != 0 : from.revision > upto) co_return events;
+  }
+  co_return -1;
+}
+
+}  // namespace quorate::shard
