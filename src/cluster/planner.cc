@@ -4,6 +4,7 @@
 
 #include "cluster/placement.h"
 #include "cluster/rules.h"
+#include "cluster/shard_groups.h"
 
 namespace quorate::cluster {
 
@@ -25,6 +26,17 @@ void Planner::look() {
     ask(move);
   }
   remove_those_that_left();
+  drop_orphans();
+}
+
+// The shards of a keyspace that was dropped.
+void Planner::drop_orphans() {
+  constexpr std::size_t most_at_once = 32;
+  for (const auto& [serial, row] : site_->atlas.keyspaces()) {
+    const auto group = ShardGroup::of(row.spec);
+    if (group && site_->atlas.keyspace(group->keyspace) == nullptr && under_way_ < most_at_once)
+      ask(Drop{serial});
+  }
 }
 
 void Planner::remove_those_that_left() {

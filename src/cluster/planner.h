@@ -18,6 +18,7 @@ class Planner {
  private:
   void ask(Change change);
   void remove_those_that_left();
+  void drop_orphans();
 
   Site* site_;
   Calls* calls_;

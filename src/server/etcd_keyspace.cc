@@ -5,6 +5,7 @@
 #include <spdlog/spdlog.h>
 
 #include "api/http/transport.h"
+#include "models/etcd/extension.h"
 #include "registry/registry.h"
 #include "server/config/client_limits.h"
 #include "server/metrics.h"
@@ -68,6 +69,7 @@ EtcdKeyspace::EtcdKeyspace(const Served& served)
       pool_(served.pool),
       managed_(served.managed),
       limits_(limits_of(config_, served.answer_bytes, served.descriptors)),
+      sharding_(Sharding::create(served)),
       upkeep_(served.io(), *this,
               {.keyspace = config_.name,
                .self = {.name = node_config_.name,
@@ -80,6 +82,7 @@ EtcdKeyspace::EtcdKeyspace(const Served& served)
       listeners_(served) {}
 
 EtcdKeyspace::~EtcdKeyspace() {
+  sharding_->stop();
   keyspace_.on_leader_changed(nullptr);
   keyspace_.on_tend(nullptr);
 }
@@ -124,6 +127,7 @@ void EtcdKeyspace::start(std::function<void()> ready) {
   });
   listeners_.await_leader(std::move(ready));
   upkeep_.start();
+  sharding_->start();
 }
 
 // Rows that are missing, or changed on their own, are in no digest. Whoever finds that tells all: then nobody
@@ -138,12 +142,16 @@ void EtcdKeyspace::shutdown(std::function<void()> done) {
   keyspace_.on_tend(nullptr);
   upkeep_.stop();
   api_->stop();
-  listeners_.shutdown(std::move(done));
+  // Requests that are open may still get their answers.
+  listeners_.shutdown([this, done = std::move(done)] {
+    sharding_->stop();
+    done();
+  });
 }
 
 std::uint64_t EtcdKeyspace::most_state_bytes() const {
   if (config_.quota != 0) return config_.quota;
-  const auto bytes = static_cast<models::etcd::EtcdModel&>(keyspace_.model()).statistics().bytes;
+  const auto bytes = sharding_->statistics().bytes;
   return std::min<std::uint64_t>(node_.free_bytes(), INT64_MAX - bytes) + bytes;
 }
 
@@ -176,6 +184,11 @@ void EtcdKeyspace::set_protocol(const std::string& keyspace, const std::string& 
                  : keyspace_.seated()     ? nullptr
                                           : node_.keyspace(keyspace);
   if (chosen == nullptr) return done(std::unexpected("there is no keyspace '" + keyspace + "'"));
+  auto* extension = chosen->model_name() == "etcd"
+                        ? static_cast<models::etcd::EtcdModel&>(chosen->model()).extension()
+                        : nullptr;
+  if (extension != nullptr && !extension->untouched() && chosen->may_lie_under(protocol))
+    return done(std::unexpected("shards trust their nodes, so their keyspace can not run " + protocol));
   node_.change_protocol(
       *chosen, protocol,
       [done = std::move(done)](const std::expected<replica::Generation, std::string>& now) mutable {

@@ -16,6 +16,7 @@
 #include "server/listeners.h"
 #include "server/proof/pages.h"
 #include "server/proof/settings.h"
+#include "server/shard/sharding.h"
 
 namespace quorate::server {
 
@@ -31,8 +32,11 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
 
  private:
   void propose(Bytes command, replica::Done done) override {
-    keyspace_.propose(std::move(command), std::move(done));
+    sharding_->untouched() ? keyspace_.propose(std::move(command), std::move(done))
+                           : sharding_->propose(std::move(command), std::move(done));
   }
+  [[nodiscard]] api::etcd::Shards* shards() override { return sharding_.get(); }
+  [[nodiscard]] models::etcd::Statistics statistics() override { return sharding_->statistics(); }
   void read(replicated_log::ReadMode mode, replica::ReadDone done) override {
     keyspace_.read(mode, std::move(done));
   }
@@ -104,6 +108,7 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
   const cluster::Pool* pool_;
   std::function<bool()> managed_;
   const http::Limits limits_;
+  std::unique_ptr<Sharding> sharding_;
   api::etcd::Upkeep upkeep_;
   std::unique_ptr<api::etcd::EtcdApi> api_;
   Listeners listeners_;

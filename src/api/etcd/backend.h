@@ -20,6 +20,7 @@ class Exchange;
 namespace quorate::api::etcd {
 
 class PoolAdmin;
+class Shards;
 
 class Backend {
  public:
@@ -45,6 +46,10 @@ class Backend {
   }
   // Calls when the engine holds no half of a command: at once, or soon.
   virtual void when_settled(std::move_only_function<void()> call) { call(); }
+  [[nodiscard]] virtual Shards* shards() { return nullptr; }  // null: the keyspace can have none
+  [[nodiscard]] virtual models::etcd::Statistics statistics() {
+    return model().statistics();
+  }  // with its shards
   // Bytes of the write-ahead log and state on disk.
   [[nodiscard]] virtual std::uint64_t bytes_on_disk() const = 0;
 
@@ -70,7 +75,7 @@ class Backend {
   [[nodiscard]] virtual std::uint64_t most_state_bytes() const { return quota() != 0 ? quota() : INT64_MAX; }
   // Whether this node has room for so many bytes more. If not, it raises the NOSPACE alarm.
   [[nodiscard]] virtual bool has_room(std::uint64_t bytes) const {
-    return quota() == 0 || const_cast<Backend&>(*this).model().statistics().bytes + bytes < quota();
+    return quota() == 0 || const_cast<Backend&>(*this).statistics().bytes + bytes < quota();
   }
   // What the node carries, this keyspace and others.
   struct Carried {

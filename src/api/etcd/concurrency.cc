@@ -21,14 +21,14 @@ class ObserveStream final : public http::CallStream {
   ObserveStream(Core& core, http::Call& call, const std::string& name)
       : core_(core), call_(&call), prefix_(prefix_of(name)), user_(core.callers.name_of(call)) {}
   ~ObserveStream() override {
-    if (watch_) core_.model().watches().remove(*watch_);
+    if (watch_) core_.watches().remove(*watch_);
   }
   void start() {
     models::etcd::WatchSpec spec;
     spec.key = prefix_;
     spec.range_end = prefix_end(prefix_);
     spec.start_revision = core_.model().revision() + 1;
-    watch_ = core_.model().watches().add(std::move(spec), [this] {
+    watch_ = core_.watches().add(std::move(spec), [this] {
       boost::asio::post(core_.io(), [call = CallPtr(call_)] {
         if (call->open()) static_cast<ObserveStream&>(*call->stream()).look();
       });
@@ -39,16 +39,26 @@ class ObserveStream final : public http::CallStream {
 
  private:
   void look() {
-    while (core_.model().watches().poll(*watch_, 64U << 10U).more) {
-    }
+    models::etcd::WatchBatch batch;
+    do {
+      batch = core_.watches().poll(*watch_, 64U << 10U);
+    } while (batch.more);
+    if (batch.compact_revision != 0) return start();  // the watcher is gone
     if (!call_->has_room()) return;  // writable() looks again: what counts is the state by then
     if (auto why = core_.callers.objection(user_, all_of(prefix_)))
       return call_->finish(as_of_library(std::move(*why)));
-    const auto leader = first_created(core_, prefix_);
-    if (!leader || leader->mod_revision() == told_) return;
+    first_created(core_, CallPtr(call_), prefix_,
+                  [this](const mvccpb::KeyValue* leader, std::int64_t revision) { tell(leader, revision); });
+  }
+
+  // Shards may answer two reads in any order.
+  void tell(const mvccpb::KeyValue* leader, std::int64_t revision) {
+    if (revision < read_at_) return;
+    read_at_ = revision;
+    if (leader == nullptr || leader->mod_revision() == told_) return;
     told_ = leader->mod_revision();
     election_pb::LeaderResponse response;
-    core_.fill(*response.mutable_header());
+    core_.fill(*response.mutable_header(), revision);
     *response.mutable_kv() = *leader;
     Core::send(*call_, response);
   }
@@ -59,6 +69,7 @@ class ObserveStream final : public http::CallStream {
   std::string user_;
   std::optional<models::etcd::WatchId> watch_;
   std::int64_t told_ = 0;
+  std::int64_t read_at_ = 0;
 };
 
 // Does `op` if the leader's key is still the one of its election.
@@ -194,12 +205,13 @@ void ConcurrencyService::leader(CallPtr call, const Message& message) {
   core_.linearizable(std::move(call), [this, prefix = prefix_of(request.name())](const CallPtr& ready) {
     if (auto why = core_.callers.objection(*ready, all_of(prefix)))
       return ready->finish(as_of_library(std::move(*why)));
-    const auto leader = first_created(core_, prefix);
-    if (!leader) return ready->finish(fault::election_no_leader);
-    election_pb::LeaderResponse response;
-    core_.fill(*response.mutable_header());
-    *response.mutable_kv() = *leader;
-    Core::reply(*ready, response);
+    first_created(core_, ready, prefix, [this, ready](const mvccpb::KeyValue* first, std::int64_t revision) {
+      if (first == nullptr) return ready->finish(fault::election_no_leader);
+      election_pb::LeaderResponse response;
+      core_.fill(*response.mutable_header(), revision);
+      *response.mutable_kv() = *first;
+      Core::reply(*ready, response);
+    });
   });
 }
 

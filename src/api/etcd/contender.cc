@@ -15,13 +15,16 @@ namespace {
 
 constexpr std::int64_t default_ttl = 60;  // seconds, as etcd's client library
 
-std::optional<pb::RangeResponse> range(Core& core, const pb::RangeRequest& request) {
-  const auto result = core.model().range(request);
-  pb::RangeResponse response;
-  const auto body = result.body.view();
-  if (result.error != models::etcd::Error::none) return std::nullopt;
-  if (!response.ParseFromArray(body.data(), static_cast<int>(body.size()))) return std::nullopt;
-  return response;
+// Gives the first record. Unless the call is over by then, or ends because the range can not be read.
+void read_first(Core& core, CallPtr call, const pb::RangeRequest& request, Found found) {
+  core.range(request, [call = std::move(call), found = std::move(found)](const models::etcd::Result& result) {
+    if (!call->open()) return;
+    if (result.error != models::etcd::Error::none) return call->finish(as_of_library(status_of(result)));
+    pb::RangeResponse response;
+    if (!response.ParseFromString(result.body.str()))
+      return call->finish({Code::internal, "the queue can not be read"});
+    found(response.kvs().empty() ? nullptr : &response.kvs(0), result.revision);
+  });
 }
 
 class Contender final : public http::CallStream {
@@ -117,15 +120,19 @@ class Contender final : public http::CallStream {
     before.set_sort_order(pb::RangeRequest::DESCEND);
     before.set_max_create_revision(turn_.created - 1);
     before.set_limit(1);
-    const auto found = range(core_, before);
-    if (!found) return call_->finish({Code::internal, "the queue can not be read"});
-    if (found->kvs_size() == 0) return arrive();
+    read_first(core_, CallPtr(call_), before, [this](const mvccpb::KeyValue* ahead, std::int64_t revision) {
+      ahead == nullptr ? arrive() : wait_for(ahead->key(), revision);
+    });
+  }
+
+  void wait_for(const std::string& key, std::int64_t seen_at) {
+    stop_watching();
     models::etcd::WatchSpec spec;
-    spec.key = found->kvs(0).key();
-    spec.start_revision = core_.model().revision() + 1;
+    spec.key = key;
+    spec.start_revision = seen_at + 1;
     spec.no_put = true;
-    watch_ = core_.model().watches().add(std::move(spec), [this] { recheck(); });
-    const auto batch = core_.model().watches().poll(*watch_, 4096);  // from here on the hub tells
+    watch_ = core_.watches().add(std::move(spec), [this] { recheck(); });
+    const auto batch = core_.watches().poll(*watch_, 4096);  // from here on the hub tells
     if (!batch.events.empty() || batch.compact_revision != 0) recheck();
   }
 
@@ -139,18 +146,16 @@ class Contender final : public http::CallStream {
   void arrive() {
     pb::RangeRequest own;
     own.set_key(turn_.key);
-    const auto found = range(core_, own);
-    if (!found || found->kvs_size() == 0) {
+    read_first(core_, CallPtr(call_), own, [this](const mvccpb::KeyValue* mine, std::int64_t) {
       over_ = true;
-      return call_->finish(fault::session_expired);
-    }
-    over_ = true;
-    const auto won = std::move(won_);  // answering ends the call, and with it this
-    won(*call_, Turn(turn_));
+      if (mine == nullptr) return call_->finish(fault::session_expired);
+      const auto won = std::move(won_);  // answering ends the call, and with it this
+      won(*call_, Turn(turn_));
+    });
   }
 
   void stop_watching() {
-    if (watch_) core_.model().watches().remove(*std::exchange(watch_, std::nullopt));
+    if (watch_) core_.watches().remove(*std::exchange(watch_, std::nullopt));
   }
 
   Core& core_;
@@ -182,14 +187,12 @@ pb::RangeRequest all_of(const std::string& prefix) {
   return range;
 }
 
-std::optional<mvccpb::KeyValue> first_created(Core& core, const std::string& prefix) {
+void first_created(Core& core, CallPtr call, const std::string& prefix, Found found) {
   pb::RangeRequest request = all_of(prefix);
   request.set_sort_target(pb::RangeRequest::CREATE);
   request.set_sort_order(pb::RangeRequest::ASCEND);
   request.set_limit(1);
-  auto found = range(core, request);
-  if (!found || found->kvs_size() == 0) return std::nullopt;
-  return std::move(*found->mutable_kvs(0));
+  read_first(core, std::move(call), request, std::move(found));
 }
 
 void contend(Core& core, const CallPtr& call, Contest contest,

@@ -16,8 +16,10 @@ namespace quorate::api::etcd {
 
 [[nodiscard]] etcdserverpb::RangeRequest all_of(const std::string& prefix);
 
-// The key of `prefix` that was created first: lock owner, leader.
-[[nodiscard]] std::optional<mvccpb::KeyValue> first_created(Core& core, const std::string& prefix);
+// The key of `prefix` that was created first: lock owner, leader. Null if there is none. `found` is called
+// only while the call is open, and perhaps at once.
+using Found = std::function<void(const mvccpb::KeyValue* record, std::int64_t revision)>;
+void first_created(Core& core, CallPtr call, const std::string& prefix, Found found);
 
 struct Contest {
   std::string name;

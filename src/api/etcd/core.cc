@@ -13,6 +13,7 @@ Core::Core(boost::asio::io_context& io, Backend& backend, Settings settings)
       sorting(2 * settings.max_sort_bytes),
       io_(&io),
       backend_(&backend),
+      shards_(backend.shards()),
       settings_(std::move(settings)),
       random_(std::random_device{}()),
       room_timer_(io),
@@ -95,6 +96,7 @@ std::expected<models::etcd::Result, Status> decode(const replica::Outcome<Bytes>
   if (!outcome) return std::unexpected(status_of(outcome.error()));
   auto result = codec::decode<models::etcd::Result>(*outcome);
   if (!result) return std::unexpected(Status{Code::internal, "malformed result of a command"});
+  if (result->error >= models::etcd::Error::unavailable) return std::unexpected(status_of(*result));
   return std::move(*result);
 }
 
@@ -147,8 +149,14 @@ void Core::answer(http::Call& call, const replica::Outcome<Bytes>& outcome) {
 }
 
 void Core::answer(http::Call& call, models::etcd::Result result) {
-  if (result.error != models::etcd::Error::none) return call.finish(status_of(result.error));
+  if (result.error != models::etcd::Error::none) return call.finish(status_of(result));
   call.reply(front(result.revision).view(), std::move(result.body));
+}
+
+Shards::Done Core::answering(CallPtr call) {
+  return [this, call = std::move(call)](models::etcd::Result result) {
+    if (call->open()) answer(*call, std::move(result));
+  };
 }
 
 void Core::reply(http::Call& call, const google::protobuf::MessageLite& response) {

@@ -16,6 +16,7 @@
 #include "api/etcd/backend.h"
 #include "api/etcd/callers.h"
 #include "api/etcd/errors.h"
+#include "api/etcd/shards.h"
 #include "api/etcd/wire.h"
 #include "api/http/rpc.h"
 #include "api/proto/rpc.pb.h"
@@ -54,6 +55,16 @@ class Core {
   [[nodiscard]] boost::asio::io_context& io() { return *io_; }
   [[nodiscard]] Backend& backend() { return *backend_; }
   [[nodiscard]] models::etcd::EtcdModel& model() { return backend_->model(); }
+  // Null while the model has the keys. That may change between any two turns.
+  [[nodiscard]] Shards* shards() { return shards_ != nullptr && shards_->active() ? shards_ : nullptr; }
+  [[nodiscard]] models::etcd::WatchHub& watches() {
+    return shards() != nullptr ? shards_->watches() : model().watches();
+  }
+  // A small range, as fresh as the model, wherever the keys are. `done` may be called at once.
+  void range(const etcdserverpb::RangeRequest& request, Shards::Done done) {
+    shards() != nullptr ? shards_->read(request, std::move(done)) : done(model().range(request));
+  }
+  [[nodiscard]] Shards::Done answering(CallPtr call);
   [[nodiscard]] const Settings& settings() const { return settings_; }
   [[nodiscard]] Aside& aside() { return aside_; }
   [[nodiscard]] std::uint64_t random() { return random_(); }
@@ -62,7 +73,9 @@ class Core {
   void fill(etcdserverpb::ResponseHeader& header, std::int64_t revision) const;
   void fill(etcdserverpb::ResponseHeader& header) { fill(header, model().revision()); }
   // How large the state is, as the quota counts. Never 0: clients divide by it.
-  [[nodiscard]] std::uint64_t state_bytes() { return std::max<std::uint64_t>(model().statistics().bytes, 1); }
+  [[nodiscard]] std::uint64_t state_bytes() {
+    return std::max<std::uint64_t>(backend_->statistics().bytes, 1);
+  }
 
   // A command through the log on behalf of who calls; `request` is its protobuf form, already validated.
   // Answers the call.
@@ -153,6 +166,7 @@ class Core {
 
   boost::asio::io_context* io_;
   Backend* backend_;
+  Shards* shards_;
   Settings settings_;
   std::mt19937_64 random_;
   bool raising_ = false;

@@ -41,8 +41,18 @@ Status status_of(models::etcd::Error error) {
     case Error::writer_not_listed:
       return {Code::permission_denied,
               "quorate: only listed client keys may write: see 'quorate proxy --help'"};
+    case Error::sharded:
+      return {Code::unavailable, "quorate: the keys of this keyspace are in shards now; nothing was written"};
+    case Error::unavailable:
+    case Error::refused: break;
   }
   return {Code::internal, "unknown result"};
+}
+
+Status status_of(const models::etcd::Result& result) {
+  using models::etcd::Error;
+  if (result.error != Error::unavailable && result.error != Error::refused) return status_of(result.error);
+  return {result.error == Error::refused ? Code::failed_precondition : Code::unavailable, result.body.str()};
 }
 
 Status status_of(replica::Failure failure) {

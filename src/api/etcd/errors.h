@@ -158,6 +158,7 @@ inline constexpr http::Limit answer_of_write{"a write was carried out, but its a
 }  // namespace limit
 
 [[nodiscard]] Status status_of(models::etcd::Error error);
+[[nodiscard]] Status status_of(const models::etcd::Result& result);
 [[nodiscard]] Status status_of(replica::Failure failure);
 
 // etcd's server does locks and elections with its client library, whose errors have a text and no code. What

@@ -178,6 +178,7 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
     auth_.add_to(router);
     signed_.add_to(router);
     add_receipts(router, core);
+    add_shards(router, core);
     health_.add_to(router);
     return router;
   }

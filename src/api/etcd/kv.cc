@@ -6,6 +6,7 @@
 
 #include "api/etcd/large_answers.h"
 #include "api/etcd/physical.h"
+#include "models/etcd/wire.h"
 
 namespace quorate::api::etcd {
 
@@ -19,15 +20,20 @@ namespace {
 
 class RangeStream final : public http::CallStream {
  public:
-  RangeStream(Core& core, http::Call& call, pb::RangeRequest request)
-      : core_(core), call_(&call), request_(std::move(request)), user_(core.callers.name_of(call)) {}
+  // Shards give the `whole` answer at once.
+  RangeStream(Core& core, http::Call& call, pb::RangeRequest request, std::optional<Result> whole)
+      : core_(core),
+        call_(&call),
+        request_(std::move(request)),
+        user_(core.callers.name_of(call)),
+        whole_(std::move(whole)) {}
 
   // A part, then others' turn.
   void writable() override {
     if (next_ || !call_->has_room()) return;
     if (auto why = core_.callers.objection(user_, request_)) return call_->finish(std::move(*why));
-    auto part = core_.model().range_part(request_, cursor_, part_bytes);
-    if (part.error != models::etcd::Error::none) return call_->finish(status_of(part.error));
+    auto part = whole_ ? next_of_whole() : core_.model().range_part(request_, cursor_, part_bytes);
+    if (part.error != models::etcd::Error::none) return call_->finish(status_of(part));
     if (cursor_.done || part.body.size() != 0) send(std::move(part));
     if (cursor_.done) return call_->finish({});
     next_ = std::make_shared<bool>();
@@ -40,6 +46,24 @@ class RangeStream final : public http::CallStream {
 
  private:
   static constexpr std::size_t part_bytes = 256U << 10U;
+
+  // It is cut behind a record. `more` and `count` stand behind the last one.
+  Result next_of_whole() {
+    if (whole_->error != Error::none) return *whole_;
+    const std::string_view rest = whole_->body.view();
+    std::size_t length = rest.size();
+    for (models::etcd::wire::Fields fields(rest);
+         fields.next() && fields.is(2, models::etcd::wire::Type::bytes);) {
+      const auto end = static_cast<std::size_t>(fields.bytes().data() - rest.data()) + fields.bytes().size();
+      if (end < part_bytes) continue;
+      length = end;
+      break;
+    }
+    cursor_.done = length == rest.size();
+    Result part{Error::none, whole_->revision, whole_->body.slice(0, length)};
+    whole_->body = whole_->body.slice(length);
+    return part;
+  }
 
   void send(models::etcd::Result part) {
     const Front header = core_.front(part.revision);
@@ -54,6 +78,7 @@ class RangeStream final : public http::CallStream {
   http::Call* call_;
   pb::RangeRequest request_;
   std::string user_;
+  std::optional<Result> whole_;
   models::etcd::RangeCursor cursor_;
   std::shared_ptr<bool> next_;  // while a next part is due
 };
@@ -125,6 +150,7 @@ template <class Request>
 void KvService::read_in_portions(const CallPtr& call, const Request& request) {
   core_.settled(call, [this, request](const CallPtr& ready) {
     if (refuses(*ready, request)) return;
+    if (Shards* shards = core_.shards()) return shards->read(request, core_.answering(ready));
     answer_read(core_, ready, std::make_shared<Portions>(moment_of(core_, true), request));
   });
 }
@@ -140,6 +166,8 @@ void KvService::write(CallPtr call, Op op, Message message, Request request) {
       waiting->struck(limit::compared);
       return waiting->finish(fault::too_many_compared);
     }
+    if (core_.shards() != nullptr)
+      return core_.answer(*waiting, std::move(result));  // it has no history here
     auto portions = std::make_shared<Portions>(moment_of(core_, false), request, result);
     const bool whole = result.error == Error::none;
     if (whole && (portions->obstacle() != Portions::Obstacle::none || portions->sorts()))
@@ -165,7 +193,7 @@ void KvService::add_to(Router& router) {
       "/etcdserverpb.KV/Compact", [this](CallPtr call, Message m) {
         pb::CompactionRequest request;
         if (!parse(*call, m, request)) return;
-        if (request.physical()) return compact_physically(core_, call, request);
+        if (request.physical() && core_.shards() == nullptr) return compact_physically(core_, call, request);
         core_.propose(std::move(call), Op::compact, std::move(m));
       });
 }
@@ -181,7 +209,9 @@ void KvService::range(CallPtr call, const Message& message) {
 }
 
 void KvService::range_now(const CallPtr& call, const pb::RangeRequest& request) {
-  if (!refuses(*call, request)) answer(call, request, core_.model().begin_range(request));
+  if (refuses(*call, request)) return;
+  if (Shards* shards = core_.shards()) return shards->read(request, core_.answering(call));
+  answer(call, request, core_.model().begin_range(request));
 }
 
 // One state, handed out in parts; only the last holds header, more and count.
@@ -196,14 +226,18 @@ void KvService::range_stream(CallPtr call, const Message& message) {
     return call->finish(
         {Code::unimplemented, "etcdserver: RangeStream takes no sort order and no revision filters"});
   }
-  const auto start = [this](const CallPtr& ready, pb::RangeRequest wanted) {
+  const auto start = [this](const CallPtr& ready, const pb::RangeRequest& wanted) {
     if (core_.callers.refuses(*ready, wanted)) return;  // by the token; the parts are judged by its user
-    auto stream = std::make_unique<RangeStream>(core_, *ready, std::move(wanted));
-    RangeStream& started = *stream;
-    ready->attach(std::move(stream));
-    if (ready->open()) started.writable();
+    const auto attach = [this, ready, wanted](std::optional<Result> whole) {
+      if (!ready->open()) return;
+      auto stream = std::make_unique<RangeStream>(core_, *ready, wanted, std::move(whole));
+      RangeStream& started = *stream;
+      ready->attach(std::move(stream));
+      if (ready->open()) started.writable();
+    };
+    core_.shards() != nullptr ? core_.shards()->read(wanted, attach) : attach(std::nullopt);
   };
-  if (request.serializable()) return start(call, std::move(request));
+  if (request.serializable()) return start(call, request);
   core_.linearizable(std::move(call),
                      [start, request = std::move(request)](const CallPtr& ready) { start(ready, request); });
 }
@@ -246,7 +280,9 @@ void KvService::txn(CallPtr call, Message message) {
 }
 
 void KvService::read_txn_now(const CallPtr& call, const pb::TxnRequest& request) {
-  if (!refuses(*call, request)) answer(call, request, core_.model().begin_read_txn(request));
+  if (refuses(*call, request)) return;
+  if (Shards* shards = core_.shards()) return shards->read(request, core_.answering(call));
+  answer(call, request, core_.model().begin_read_txn(request));
 }
 
 Status validate(const pb::RangeRequest& request) {

@@ -75,6 +75,19 @@ class KeepAliveStream final : public http::CallStream {
   bool half_closed_ = false;
 };
 
+// Only shards know the keys of a lease, and so whether the caller may hear of it.
+void add_sharded_keys(Core& core, const CallPtr& call, std::int64_t lease, models::etcd::Result result) {
+  const auto who = core.callers.of(*call);
+  if (!who) return call->finish(who.error());
+  core.shards()->lease_keys(
+      *who, lease,
+      [result = std::move(result), answer = core.answering(call)](models::etcd::Result keys) mutable {
+        if (keys.error != models::etcd::Error::none) return answer(std::move(keys));
+        result.body = Bytes::adopt(result.body.str() + keys.body.str());
+        answer(std::move(result));
+      });
+}
+
 }  // namespace
 
 void LeaseService::add_to(Router& router) {
@@ -96,7 +109,8 @@ void LeaseService::add_to(Router& router) {
       "/etcdserverpb.Lease/LeaseLeases", [this](CallPtr call, const Message&) {
         core_.linearizable_with_room(std::move(call), [this](const CallPtr& ready) {
           if (core_.callers.refuses(*ready, core_.backend().engine())) return;
-          core_.answer(*ready, core_.model().lease_leases());
+          if (core_.shards() == nullptr) return core_.answer(*ready, core_.model().lease_leases());
+          add_sharded_keys(core_, ready, 0, core_.model().lease_leases());
         });
       });
 }
@@ -132,6 +146,8 @@ void LeaseService::time_to_live(CallPtr call, const Message& message) {
       response.set_ttl(-1);
       return Core::reply(*ready, response);
     }
+    if (request->keys() && request->id() != 0 && core_.shards() != nullptr)
+      return add_sharded_keys(core_, ready, request->id(), std::move(result));
     core_.answer(*ready, std::move(result));
   };
   request->keys() ? core_.linearizable_with_room(std::move(call), read)

@@ -15,12 +15,14 @@ void MaintenanceService::add_to(Router& router) {
   router.unary<pb::MoveLeaderRequest, pb::MoveLeaderResponse>(
       "/etcdserverpb.Maintenance/MoveLeader",
       [this](CallPtr call, const Message& m) { move_leader(std::move(call), m); });
-  router.unary<pb::HashKVRequest, pb::HashKVResponse>("/etcdserverpb.Maintenance/HashKV",
-                                                      [this](const CallPtr& call, const Message& m) {
-                                                        pb::HashKVRequest request;
-                                                        if (parse(*call, m, request))
-                                                          core_.answer(*call, core_.model().hash_kv(request));
-                                                      });
+  router.unary<pb::HashKVRequest, pb::HashKVResponse>(
+      "/etcdserverpb.Maintenance/HashKV", [this](const CallPtr& call, const Message& m) {
+        pb::HashKVRequest request;
+        if (!parse(*call, m, request)) return;
+        if (Shards* shards = core_.shards())
+          return shards->hash_kv(request.revision(), core_.answering(call));
+        core_.answer(*call, core_.model().hash_kv(request));
+      });
   router.unary<pb::HashRequest, pb::HashResponse>(
       "/etcdserverpb.Maintenance/Hash", [this](const CallPtr& call, const Message&) {
         core_.settled(call, [this](const CallPtr& ready) { hash(*ready); });

@@ -248,7 +248,7 @@ class ServerMetrics {
   Core& core_;
   const Core::Counters& counters_ = core_.counters;
   const replica::Replica::Status status_ = core_.backend().status();
-  const models::etcd::Statistics store_ = core_.model().statistics();
+  const models::etcd::Statistics store_ = core_.backend().statistics();
   const models::etcd::Activity did_ = core_.model().activity();
 };
 

@@ -28,6 +28,8 @@ constexpr Rule rules[] = {
     {"/v3electionpb.Election/", Needs::user},
     {"/quoratepb.Keyspaces/List", Needs::user},
     {"/quoratepb.Log/Put", Needs::user},
+    {"/quoratepb.Shards/Hold", Needs::user},
+    {"/quoratepb.Shards/Conclude", Needs::user},
     {"/quoratepb.Signed/Identify", Needs::user},
     {"/quoratepb.Signed/Submit", Needs::nothing},  // it checks the user that the batch names
     {"/grpc.health.v1.Health/", Needs::nothing},

@@ -205,7 +205,7 @@ void Pages::write_checks(std::string& out) const {
 
 void Pages::variables(http::Exchange& exchange) {
   const auto status = core_.backend().status();
-  const auto store = core_.model().statistics();
+  const auto store = core_.backend().statistics();
   answer_text(
       exchange, 200, json,
       fmt::format(R"({{"raft.status":{{"id":{},"term":{},"commit":{},"applied":{},"lead":{}}},)"

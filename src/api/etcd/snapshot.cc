@@ -16,12 +16,15 @@ constexpr std::size_t blob_bytes = 32U << 10U;
 // Of the state, measured at a time: others who wait for a thread come in between.
 constexpr std::size_t measured_at_once = 16U << 20U;
 
-std::shared_ptr<SnapshotWriter> begin(Backend& backend) {
+// `gathered`: the state of a sharded keyspace, which has no rows of a replica.
+std::shared_ptr<SnapshotWriter> begin(Backend& backend, std::shared_ptr<const storage::Reader> gathered) {
   auto state = backend.engine().snapshot();
   const auto applied = replica::State::read_applied(*state);
   const auto now = backend.status();
   models::etcd::exchange::Origin origin{applied.index, applied.epoch, applied.membership.members};
   if (applied.index.none()) origin = {now.applied, now.epoch, now.membership.members};
+  if (gathered)
+    return std::make_shared<SnapshotWriter>(std::move(gathered), origin, backend.model().inspection());
   return std::make_shared<SnapshotWriter>(
       std::move(state), origin, std::make_unique<replica::StateInspection>(backend.model().inspection()));
 }
@@ -110,14 +113,22 @@ void measure(Core& core, const CallPtr& call, const std::shared_ptr<SnapshotWrit
                    [call] { return call->open(); });
 }
 
-}  // namespace
-
-void send_snapshot(Core& core, const CallPtr& call) {
-  const auto file = begin(core.backend());
+void send_state(Core& core, const CallPtr& call, std::shared_ptr<const storage::Reader> gathered) {
+  const auto file = begin(core.backend(), std::move(gathered));
   auto stream = std::make_unique<SnapshotStream>(core, *call, file);
   SnapshotStream& measured = *stream;
   call->attach(std::move(stream));
   if (call->open()) measure(core, call, file, measured);
+}
+
+}  // namespace
+
+void send_snapshot(Core& core, const CallPtr& call) {
+  if (core.shards() == nullptr) return send_state(core, call, nullptr);
+  core.shards()->gather([&core, call](Shards::Gathered state) {
+    if (call->open())
+      state ? send_state(core, call, *std::move(state)) : call->finish(status_of(state.error()));
+  });
 }
 
 }  // namespace quorate::api::etcd

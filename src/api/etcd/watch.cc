@@ -120,7 +120,9 @@ void WatchStream::handle(const pb::WatchRequest& request) {
   switch (request.request_union_case()) {
     case pb::WatchRequest::kCreateRequest: return create(request.create_request());
     case pb::WatchRequest::kCancelRequest: return cancel(request.cancel_request().watch_id());
-    case pb::WatchRequest::kProgressRequest: progress_wanted_ = true; return service_.wake(*this);
+    case pb::WatchRequest::kProgressRequest:
+      if (!std::exchange(progress_wanted_, true)) asked_at_ = service_.core_.model().revision();
+      return service_.wake(*this);
     case pb::WatchRequest::REQUEST_UNION_NOT_SET: return;  // of a later version of the API: not ours
   }
 }
@@ -248,6 +250,7 @@ std::size_t WatchStream::take(Watchers::iterator at) {
   const auto batch = hub().poll(watcher.cursor, share);
   if (!batch.events.empty()) {
     watcher.told = true;
+    sent_upto_ = std::max(sent_upto_, batch.revisions.back());
     service_.core_.counters.watch_events += batch.events.size();
     send_events(id, watcher.fragment, batch);
   }
@@ -307,12 +310,20 @@ bool WatchStream::in_future(const Watcher& watcher) const {
   return watcher.start_revision > service_.core_.model().revision();
 }
 
-// Everything up to the current revision was sent to every watcher, or there is no answer yet.
+// Everything up to the revision of the request was sent to every watcher, or there is no answer yet.
 bool WatchStream::answer_progress() {
+  std::int64_t reached = service_.core_.model().revision();
   for (const auto& [id, watcher] : watchers_) {
-    if (in_future(watcher) || !hub().synced(watcher.cursor)) return false;
+    if (in_future(watcher)) return false;
+    reached = std::min(reached, hub().reached(watcher.cursor, asked_at_));
+    if (reached < asked_at_) return false;
   }
-  send_response({}, no_watcher, service_.core_.model().revision());
+  if (reached >= sent_upto_ || watchers_.empty()) {
+    send_response({}, no_watcher, reached);
+    return true;
+  }
+  // Watchers of different shards. One revision for all would send some of them back behind their events.
+  for (const auto& [id, watcher] : watchers_) send_response({}, id, hub().reached(watcher.cursor, 0));
   return true;
 }
 
@@ -320,9 +331,10 @@ void WatchStream::remind() {
   for (auto& [id, watcher] : watchers_) {
     if (std::exchange(watcher.told, false) || !watcher.progress || watcher.ready || in_future(watcher))
       continue;
-    if (!hub().synced(watcher.cursor)) continue;
+    const std::int64_t reached = hub().reached(watcher.cursor, 0);
+    if (reached < std::max<std::int64_t>(watcher.start_revision, 1)) continue;
     if (!call_->has_room()) return;
-    send_response({}, id, service_.core_.model().revision());
+    send_response({}, id, reached);
   }
 }
 

@@ -80,7 +80,7 @@ class WatchStream final : public http::CallStream {
   void send_response(std::string_view fields, std::int64_t id, std::int64_t revision);
   bool answer_progress();
   [[nodiscard]] bool in_future(const Watcher& watcher) const;
-  models::etcd::WatchHub& hub() { return service_.core_.model().watches(); }
+  models::etcd::WatchHub& hub() { return service_.core_.watches(); }
 
   WatchService& service_;
   http::Call* call_;  // outlives its stream
@@ -88,6 +88,8 @@ class WatchStream final : public http::CallStream {
   std::deque<std::int64_t> ready_;
   std::int64_t next_id_ = 0;
   bool progress_wanted_ = false;  // by hand, not answered yet: some watcher is behind
+  std::int64_t asked_at_ = 0;     // the revision then
+  std::int64_t sent_upto_ = 0;    // that of the latest event
   bool awake_ = false;            // in service_.awake_
   std::uint64_t judged_ = 0;      // Users::changes() then
 };

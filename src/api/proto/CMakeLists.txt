@@ -2,7 +2,7 @@
 get_filename_component(source_root ${CMAKE_CURRENT_SOURCE_DIR}/../.. ABSOLUTE)
 set(generated_root ${CMAKE_BINARY_DIR}/generated)
 set(sources)
-foreach(name rpc kv auth lock election health keyspaces pool signed log)
+foreach(name rpc kv auth lock election health keyspaces pool signed log shards)
   set(proto ${CMAKE_CURRENT_SOURCE_DIR}/${name}.proto)
   set(output ${generated_root}/api/proto/${name}.pb)
   add_custom_command(

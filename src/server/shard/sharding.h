@@ -1,0 +1,23 @@
+// Connects a keyspace's gateway (src/shard) to etcd's API, to its replica here and to the pool. It runs on
+// the keyspace's lane. A keyspace that never had shards and asks for none has no gateway and no timer.
+#pragma once
+
+#include <memory>
+
+#include "api/etcd/shards.h"
+#include "server/service.h"
+
+namespace quorate::server {
+
+class Sharding : public api::etcd::Shards {
+ public:
+  [[nodiscard]] static std::unique_ptr<Sharding> create(const Served& served);
+
+  virtual void start() = 0;
+  virtual void stop() = 0;  // every request that is open ends
+  virtual void propose(Bytes command, replica::Done done) = 0;
+  [[nodiscard]] virtual models::etcd::Statistics statistics() = 0;  // of the whole keyspace
+  [[nodiscard]] virtual bool untouched() const = 0;                 // it never began to have shards
+};
+
+}  // namespace quorate::server
