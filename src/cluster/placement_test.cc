@@ -31,6 +31,15 @@ TEST(Placement, ANewNodeTakesItsShareAndNoMoreMoves) {
   for (const auto& [id, row] : pool.atlas.nodes()) EXPECT_NEAR(pool.load(id), 123 / 4.0, 1);
 }
 
+TEST(Placement, ThreeThousandShardsSpreadOverThreeHundredNodesAndStayThere) {
+  TestPool pool("abc");
+  for (int n = 3; n < 200; ++n) pool.join(static_cast<char>('a' + n % 3));
+  for (int n = 0; n < 3000; ++n) pool.create("k" + std::to_string(n));
+  for (int n = 200; n < 300; ++n) pool.join(static_cast<char>('a' + n % 3));
+  EXPECT_LE(pool.settle(), 3100) << "the newcomers' share is 3,000";
+  for (const auto& [id, row] : pool.atlas.nodes()) EXPECT_NEAR(pool.load(id), 30, 1);
+}
+
 TEST(Placement, AnyPoolComesToRest) {
   for (std::uint64_t seed = 1; seed <= 30; ++seed) {
     Rng rng(seed);

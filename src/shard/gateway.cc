@@ -88,6 +88,7 @@ Future<Result> Gateway::propose(Bytes command) {
 }
 
 Future<Result> Gateway::await_sweeps(Result compacted, Revision revision) {
+  const Instant deadline = reach_.host.now() + 15 * reach_.settings.timeout;
   for (std::string from; true;) {
     const Shard shard = reach_.root.shard_of(from);
     Reply reply = co_await reach_.force(shard.id, revision, reach_.deadline());
@@ -97,6 +98,8 @@ Future<Result> Gateway::await_sweeps(Result compacted, Revision revision) {
     }
     if (reply.status == Status::silent) co_return reach_.unanswered(shard.id, true);
     if (reply.standing.compacted < revision) {  // it is held, or is being copied
+      if (reach_.host.now() >= deadline)
+        co_return refusal("the history is compacted, but a shard that is being copied still has it");
       co_await reach_.host.after(20ms);
       continue;
     }

@@ -275,6 +275,51 @@ TEST_F(Shards, NoWriterStarvesOnAHotKey) {
             90);
 }
 
+TEST_F(Shards, AreCompactedAndSplitWhileTransactionsHoldThemWithoutAPause) {
+  begin();
+  split({"m"});
+  bool writing = true;
+  const auto write = [&](std::size_t at) -> Future<Nothing> {
+    const Bytes both = put_both("a", "z");
+    while (writing) co_await node(at).execute(both);
+    co_return Nothing();
+  };
+  std::vector<Future<Nothing>> writers;
+  for (std::size_t i = 0; i < 6; ++i) writers.push_back(write(i % 3));
+  world->run_for(100ms);
+  EXPECT_EQ(world->await(node().execute(compaction_of(node().root().revision(), true))).error, Error::none);
+  split({"c"});
+  writing = false;
+  world->await(all_of(std::move(writers)));
+}
+
+TEST_F(Shards, ReplicasThatDifferRaiseTheAlarmOnce) {
+  begin();
+  split({"m"});
+  group_of("a").append(*group_of("a").model(0).diverged(NodeId(7)));
+  ASSERT_TRUE(world->run_until([&] { return !node().model().alarms().empty(); }, 1min));
+  EXPECT_EQ(put("z").error, Error::corrupt);
+  pb::AlarmRequest disarm;
+  disarm.set_action(pb::AlarmRequest::DEACTIVATE);
+  disarm.set_alarm(pb::CORRUPT);
+  disarm.set_memberid(7);
+  world->await(node().execute(command_of(etcd::Op::alarm, disarm)));
+  node().crash();
+  node().start();
+  world->run_for(1min);
+  EXPECT_EQ(put("z").error, Error::none);
+}
+
+TEST_F(Shards, ALeaseOfBeforeTouchesOnlyTheShardsOfItsKeys) {
+  begin();
+  world->await(node().execute(grant_of(1, 9999)));
+  for (const char* key : {"a", "b"})
+    world->await(node().execute(command_of(etcd::Op::put, put_of(key, "v", 1))));
+  split({"b", "m"});
+  group_of("z").dropped = true;
+  EXPECT_EQ(world->await(node().gateway->lease_keys({}, 1)), (std::vector<std::string>{"a", "b"}));
+}
+
 TEST_F(Shards, SplitBySizeAndMergeWhenSmall) {
   begin({.automatic = true, .bytes = 20'000});
   for (int i = 0; i < 100; ++i) put("k" + std::to_string(i), std::string(1000, 'x'));

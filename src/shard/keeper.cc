@@ -97,12 +97,7 @@ void Keeper::look_at(const Shard& shard) {
   const Reach::Seen& seen = reach_.seen[shard.id];
   const Standing& standing = seen.standing;
   if (standing.closed != 0) measure(known, standing.writes + seen.queries);
-  if (standing.divergences > known.divergences && reach_.host.leads()) {
-    known.divergences = standing.divergences;
-    reach_.host.warn(fmt::format("the replicas of shard {} have had different states", shard.id));
-    reach_.host.propose(
-        etcd::own(reach_.host.model().users(), etcd::raise_alarm(etcdserverpb::CORRUPT, standing.diverged)));
-  }
+  if (standing.divergences != 0 && reach_.host.leads() && !alarming_) alarm(shard.id, standing.diverged);
   const bool level =
       standing.closed >= shard.last && standing.compacted >= root_.floor(shard.id) && !standing.sweeping;
   if (!known.asking && now - known.surveyed >= (level ? between_idle_surveys : between_surveys))
@@ -172,6 +167,18 @@ Future<Nothing> Keeper::deliver_endings(ShardId shard) {
     co_await reach_.tell(delivered, reach_.deadline());
   }
   delivering_.erase(shard);
+  co_return Nothing();
+}
+
+Future<Nothing> Keeper::alarm(ShardId shard, NodeId member) {
+  alarming_ = true;
+  reach_.host.warn(fmt::format("the replicas of shard {} have different states", shard));
+  const Bytes command =
+      etcd::own(reach_.host.model().users(), etcd::raise_alarm(etcdserverpb::CORRUPT, member));
+  const Host::Answer raised = co_await reach_.host.propose(command);
+  const ShardCommand alarmed = Diverge{member, true};
+  if (raised) co_await reach_.send(shard, alarmed, reach_.deadline());
+  alarming_ = false;
   co_return Nothing();
 }
 

@@ -34,7 +34,6 @@ class Keeper {
     Instant measured{};
     std::uint64_t requests = 0;  // then
     std::uint64_t load = 0;
-    std::uint64_t divergences = 0;
     std::int64_t indivisible = -1;  // the revision up to which no cut was found
     bool asking = false;
   };
@@ -44,6 +43,7 @@ class Keeper {
   void tend_groups();
   void tend_transactions();
   Future<Nothing> deliver_endings(ShardId shard);
+  Future<Nothing> alarm(ShardId shard, NodeId member);
   Future<Nothing> purge();
   Future<Nothing> balance();
   Future<BeginReshape> first_shards();
@@ -59,6 +59,7 @@ class Keeper {
   Instant groups_tended_{};
   std::map<Revision, Instant> open_since_;
   std::set<ShardId> delivering_;
+  bool alarming_ = false;
   bool purging_ = false;
   bool balancing_ = false;
   std::string objection_;

@@ -105,6 +105,7 @@ struct Adopt {  // history for a shard that does not serve yet
 struct SweepOn {};
 struct Diverge {
   NodeId member{};
+  bool alarmed = false;  // the first group knows of it, so the shard forgets it
 };
 using ShardCommand = std::variant<Deliver, Conclude, Adopt, SweepOn, Diverge>;
 
@@ -126,6 +127,7 @@ struct AskHistory {  // gives a Page
   Span span{};
   Position from{};
   bool for_copy = false;  // also what a compaction has left, and no previous values
+  Revision swept = 0;     // not 0: only a replica that has finished this compaction answers
 };
 struct AskOutcome {  // of a turn; gives what its command would have
   Revision first = 0;
@@ -215,13 +217,13 @@ BOOST_DESCRIBE_STRUCT(Deliver, (), (works, force, sweep))
 BOOST_DESCRIBE_STRUCT(Conclude, (), (turn, message, taken))
 BOOST_DESCRIBE_STRUCT(Adopt, (), (from, to, events, seal))
 BOOST_DESCRIBE_STRUCT(SweepOn, (), ())
-BOOST_DESCRIBE_STRUCT(Diverge, (), (member))
+BOOST_DESCRIBE_STRUCT(Diverge, (), (member, alarmed))
 BOOST_DESCRIBE_STRUCT(AskStanding, (), ())
 BOOST_DESCRIBE_STRUCT(AskPortion, (), (range, cursor))
 BOOST_DESCRIBE_STRUCT(AskRange, (), (range))
 BOOST_DESCRIBE_STRUCT(AskTxn, (), (txn))
 BOOST_DESCRIBE_STRUCT(AskFindings, (), (txn))
-BOOST_DESCRIBE_STRUCT(AskHistory, (), (span, from, for_copy))
+BOOST_DESCRIBE_STRUCT(AskHistory, (), (span, from, for_copy, swept))
 BOOST_DESCRIBE_STRUCT(AskOutcome, (), (first, vote))
 BOOST_DESCRIBE_STRUCT(AskLeaseKeys, (), (lease))
 BOOST_DESCRIBE_STRUCT(AskHash, (), (from))

@@ -17,6 +17,8 @@ namespace {
 using etcdserverpb::RangeRequest;
 using etcdserverpb::TxnRequest;
 
+constexpr std::size_t small_read = 1U << 20U;
+
 bool is_in_order(const RangeRequest& request) {
   return request.sort_target() == RangeRequest::KEY && request.sort_order() != RangeRequest::DESCEND &&
          request.min_mod_revision() == 0 && request.max_mod_revision() == 0 &&
@@ -61,7 +63,15 @@ Future<Or<Bytes>> Reads::ask(ShardId shard, Question question, Snapshot& snapsho
   Query query = reach_.query_of(shard, snapshot.at, std::move(question));
   if (root_.knows(shard)) ++reach_.seen[shard].queries;
   Reply reply = co_await reach_.ask(shard, std::move(query), snapshot.deadline, snapshot.stale);
-  if (reply.status == Status::done) co_return std::move(reply.body);
+  if (reply.status == Status::done) {
+    if (!snapshot.tally) snapshot.tally = std::make_shared<Tally>(gathered_);
+    snapshot.tally->own += reply.body.size();
+    *gathered_ += reply.body.size();
+    // A small read does not fail for the large ones.
+    if (*gathered_ > most_gathered_bytes && snapshot.tally->own > small_read)
+      co_return std::unexpected(failed(Error::too_large));
+    co_return std::move(reply.body);
+  }
   const Revision closed = reply.standing.closed;
   if (reply.status == Status::waiting && closed != 0 && (snapshot.instead == 0 || closed < snapshot.instead))
     snapshot.instead = closed;
@@ -90,6 +100,8 @@ Future<Result> Reads::range_at(const RangeRequest& request, Snapshot& snapshot) 
   if (request.revision() > 0 && request.revision() < root_.compacted()) co_return failed(Error::compacted);
   Snapshot read{snapshot.at, snapshot.deadline, snapshot.stale};
   if (request.revision() > 0) read = {request.revision(), snapshot.deadline};
+  if (!snapshot.tally) snapshot.tally = std::make_shared<Tally>(gathered_);
+  read.tally = snapshot.tally;
   RangeRequest asked = request;
   asked.set_revision(0);
   std::vector<ShardId> shards = ids(Span::of(request.key(), request.range_end()));
@@ -115,7 +127,6 @@ Future<Reads::Scanned> Reads::scan(ShardId shard, Bytes request, etcd::RangeCurs
     if (portion.result.error != Error::none || (records.empty() && portion.cursor.done))
       co_return Scanned{std::move(portion.result), std::move(portion.cursor)};
     records += portion.result.body.view();
-    if (records.size() > most_gathered_bytes) co_return Scanned{failed(Error::too_large)};
     cursor = std::move(portion.cursor);
     snapshot.deadline = std::max(snapshot.deadline, reach_.deadline());
   }
@@ -142,7 +153,6 @@ Future<Result> Reads::in_order(RangeRequest request, std::vector<ShardId> shards
   std::int64_t count = 0;
   for (Scanned& part : parts) {
     if (part.result.error != Error::none) co_return std::move(part.result);
-    if (body.size() + part.result.body.size() > most_gathered_bytes) co_return failed(Error::too_large);
     body += std::exchange(part.result.body, {}).view();
     count += part.cursor.seen;
   }
@@ -158,13 +168,11 @@ Future<Result> Reads::merged(RangeRequest request, std::vector<ShardId> shards, 
   for (const ShardId shard : shards) asked.push_back(ask(shard, question, snapshot));
   const std::vector<Or<Bytes>> bodies = co_await all_of(std::move(asked));
   etcdserverpb::RangeResponse all;
-  std::size_t bytes = 0;
   for (const Or<Bytes>& body : bodies) {
     Result result = result_in(body);
     if (result.error != Error::none) co_return result;
-    bytes += result.body.size();
     etcdserverpb::RangeResponse part;
-    if (bytes > most_gathered_bytes || !parse(result.body.view(), part)) co_return failed(Error::too_large);
+    if (!parse(result.body.view(), part)) co_return failed(Error::too_large);
     add_range(all, part);
   }
   finish_range(all, request);

@@ -11,7 +11,8 @@
 
 namespace quorate::shard {
 
-inline constexpr std::size_t most_gathered_bytes = std::size_t{1} << 30U;  // of one answer, or one snapshot
+inline constexpr std::size_t most_gathered_bytes = std::size_t{1}
+                                                   << 30U;  // of all open reads; of one snapshot
 
 class Reads {
  public:
@@ -26,12 +27,22 @@ class Reads {
   Future<Or<std::shared_ptr<const storage::Reader>>> gather();
 
  private:
+  // What one read has got from shards. It counts against all reads until the last copy of it is gone.
+  struct Tally {
+    explicit Tally(std::shared_ptr<std::size_t> of_all) : all(std::move(of_all)) {}
+    Tally(const Tally&) = delete;
+    Tally& operator=(const Tally&) = delete;
+    ~Tally() { *all -= own; }
+    std::shared_ptr<std::size_t> all;
+    std::size_t own = 0;
+  };
   struct Snapshot {
     Revision at = 0;
     Instant deadline{};
     bool stale = false;    // an earlier one will do, if a shard is behind
     Revision instead = 0;  // not 0: try this one
     bool again = false;    // a shard was replaced, or has compacted it
+    std::shared_ptr<Tally> tally{};
   };
   struct Scanned {
     Result result{};
@@ -52,6 +63,7 @@ class Reads {
 
   Reach& reach_;
   const Sequencer& root_;
+  std::shared_ptr<std::size_t> gathered_ = std::make_shared<std::size_t>();
 };
 
 }  // namespace quorate::shard

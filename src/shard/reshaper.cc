@@ -43,7 +43,7 @@ void Reshaper::tend() {
 
 Future<Nothing> Reshaper::drive(Reshape reshape) {
   driving_ = true;
-  if (std::exchange(number_, reshape.number()) != number_) {
+  if (std::exchange(number_, reshape.number()) != reshape.number()) {
     copied_.assign(reshape.targets.size(), Position());
     moved_ = reach_.host.now();
     trouble_.clear();
@@ -124,7 +124,7 @@ Future<std::int64_t> Reshaper::copy(const Reshape& reshape, std::size_t target, 
                                     Position& from) {
   const Shard& shard = reshape.targets[target];
   for (std::int64_t events = 0; is_current(reshape);) {
-    const AskHistory history{shard.span, from, true};
+    const AskHistory history{shard.span, from, true, reshape.floor};
     std::expected<Page, Reply> page;
     if (reshape.sources.empty()) {
       page = read_page(root_.rows(), history, upto, 0);
@@ -137,7 +137,7 @@ Future<std::int64_t> Reshaper::copy(const Reshape& reshape, std::size_t target, 
     ShardCommand adopt = Adopt{from, page->next, std::move(page->events), all ? reshape.switched : 0};
     const Reply reply = co_await reach_.send(shard.id, std::move(adopt), reach_.deadline());
     if (reply.status != Status::done) break;
-    if (std::exchange(from, reply.standing.copied) != from) moved_ = reach_.host.now();
+    if (std::exchange(from, reply.standing.copied) != reply.standing.copied) moved_ = reach_.host.now();
     if (reshape.switched != 0 ? reply.standing.closed != 0 : from.revision > upto) co_return events;
   }
   co_return -1;

@@ -37,6 +37,11 @@ Future<Result> Rights::judge_leases(Who who, etcd::Need need, std::vector<LeaseI
   const Host::Answer fresh = co_await reach_.host.refresh();
   if (!fresh) co_return no_sequencer();
   for (const LeaseId lease : leases) {
+    const auto span = reach_.root.span_of(lease);
+    if (!span || reach_.host.model().users().permits(who.caller(), need, span->begin,
+                                                     span->end.empty() ? std::string(1, '\0') : span->end) ==
+                     Error::none)
+      continue;
     const auto keys = co_await reads_.lease_keys(lease);
     if (!keys) co_return keys.error();
     for (const std::string& key : *keys) {

@@ -22,6 +22,17 @@ std::string ending_row(ShardId id, Revision revision) {
   return numbered(numbered("end/", id), static_cast<std::uint64_t>(revision));
 }
 
+// Of a group that has its keys itself.
+std::map<LeaseId, Span> spans_of_leases(const storage::Reader& rows) {
+  std::map<LeaseId, Span> spans;
+  const auto row = rows.cursor(etcd::table::attached);
+  for (row->seek({}); row->valid(); row->next()) {
+    const std::string key(row->key().substr(sizeof(LeaseId)));
+    spans.try_emplace(etcd::lease_of(row->key()), Span{key}).first->second.end = key + '\0';
+  }
+  return spans;
+}
+
 }  // namespace
 
 void Sequencer::open(const storage::Reader& rows, etcd::State& state) {
@@ -299,12 +310,7 @@ void Sequencer::switch_over(Reshape& reshape) {
   }
   if (sharded()) return;
   head_.since = revision();
-  std::vector<LeaseId> leases;
-  {
-    const auto lease = txn_->cursor(etcd::table::leases);
-    for (lease->seek({}); lease->valid(); lease->next()) leases.push_back(etcd::lease_of(lease->key()));
-  }
-  for (const LeaseId lease : leases) set(lease_row(lease), codec::encode(Span()));
+  for (const auto& [lease, span] : spans_of_leases(*txn_)) set(lease_row(lease), codec::encode(span));
 }
 
 void Sequencer::finish(const Reshape& reshape) {

@@ -16,6 +16,7 @@ namespace {
 using models::Pace;
 using models::Pause;
 
+constexpr std::size_t most_parked_bytes = 64U << 20U;
 constexpr std::size_t most_outcomes = 2048;
 constexpr std::size_t least_outcomes = 4;
 constexpr std::size_t most_outcome_bytes = 4U << 20U;
@@ -44,11 +45,14 @@ void ShardModel::open(storage::Engine& engine) {
   progress_ = {};
   held_.reset();
   parked_.clear();
+  parked_bytes_ = 0;
   etcd::for_each_extension_row(engine, "", [this](std::string_view name, const Bytes& value) {
     if (name == "progress") progress_ = codec::decode<Progress>(value).value_or(Progress());
     if (name == "held") held_ = codec::decode<Held>(value).value_or(Held());
     if (!name.starts_with("parked/")) return;
-    if (const auto work = codec::decode<Work>(value)) parked_[work->turn.first] = {*work, true};
+    const auto work = codec::decode<Work>(value);
+    if (work) parked_[work->turn.first] = {*work, value.size()};
+    if (work) parked_bytes_ += value.size();
   });
   census_ = std::make_unique<storage::Census>(state_.revision);
   outcomes_.clear();
@@ -70,6 +74,7 @@ std::optional<Bytes> ShardModel::begin(const Bytes& command, storage::Transactio
   txn_ = &txn;
   pace_ = &pace;
   subject_ = 0;
+  answer_.reset();
   before_ = standing();
   work_.emplace(execute(*std::move(parsed)));
   return go_on();
@@ -122,7 +127,7 @@ models::Stepwise<Status> ShardModel::execute(ShardCommand command) {
   if (std::holds_alternative<SweepOn>(command)) co_await sweep(swept_at_a_tick);
   if (const auto* given = std::get_if<Diverge>(&command)) {
     progress_.diverged = given->member;
-    ++progress_.divergences;
+    progress_.divergences = given->alarmed ? 0 : progress_.divergences + 1;
   }
   co_return status;
 }
@@ -142,19 +147,25 @@ models::Stepwise<Status> ShardModel::deliver(const Deliver& deliver) {
   // Most turns are taken at once, and are never stored.
   for (const Work& work : deliver.works) {
     const auto waits = parked_.find(work.turn.first);
-    if (waits != parked_.end() && !waits->second.stored) park(work, true);
+    if (waits == parked_.end() || waits->second.stored != 0) continue;
+    const bool fits = parked_bytes_ < most_parked_bytes || std::holds_alternative<EndLease>(work.job);
+    const Work kept = fits ? work : Work{work.turn, Pass()};
+    park(kept, true);
   }
   // A transaction that holds the shard has been told what it may read.
-  if (const Revision to = std::min(deliver.sweep, closed()); to > state_.compacted && !held_)
-    etcd::begin_compaction(state_, to);
+  const Revision to = std::min({deliver.sweep, closed(), held_ ? held_->turn.compacted : closed()});
+  if (to > state_.compacted) etcd::begin_compaction(state_, to);
   co_await sweep(swept_for_a_write * (progress_.writes - writes));
   if (answer_ || subject_ == 0) co_return Status::done;
   co_return is_over(subject_) ? Status::passed : Status::waiting;
 }
 
 void ShardModel::park(const Work& work, bool stored) {
-  parked_[work.turn.first] = {work, stored};
-  if (stored) etcd::set_extension_row(state_, *txn_, parked_row(work.turn.first), codec::encode(work));
+  const Bytes row = stored ? codec::encode(work) : Bytes();
+  Parked& parked = parked_[work.turn.first];
+  parked_bytes_ = parked_bytes_ - parked.stored + row.size();
+  parked = {work, row.size()};
+  if (stored) etcd::set_extension_row(state_, *txn_, parked_row(work.turn.first), row);
 }
 
 models::Stepwise<Status> ShardModel::conclude(const Conclude& conclude) {
@@ -202,7 +213,8 @@ models::Stepwise<bool> ShardModel::take_turns() {
     if (next.after > std::max(state_.revision, progress_.forced)) break;
     const Parked parked = std::move(parked_.extract(parked_.begin()).mapped());
     const Turn& turn = parked.work.turn;
-    if (parked.stored) etcd::set_extension_row(state_, *txn_, parked_row(turn.first), {});
+    parked_bytes_ -= parked.stored;
+    if (parked.stored != 0) etcd::set_extension_row(state_, *txn_, parked_row(turn.first), {});
     if (turn.first <= state_.revision) continue;
     state_.revision = turn.first - 1;
     if (const auto* job = std::get_if<Requests>(&parked.work.job)) co_await run(turn, *job);

@@ -80,9 +80,10 @@ class ShardModel final : public models::Model {
   std::optional<Held> held_;
   struct Parked {
     Work work;
-    bool stored = false;
+    std::size_t stored = 0;  // bytes of its row
   };
   std::map<Revision, Parked> parked_;  // turns that came early, by their first revision
+  std::size_t parked_bytes_ = 0;
   std::unique_ptr<storage::Census> census_;
   etcd::Scratch scratch_;
   // What came of the latest turns, for a sender that did not get it with its command. No part of the state.

@@ -111,6 +111,7 @@ Status ShardModel::answer(const Query& query, Bytes& body) const {
   if (const auto* ask = std::get_if<AskOutcome>(&question)) return outcome_of(*ask, body);
   if (const auto* ask = std::get_if<AskHistory>(&question)) {
     if (!complete && closed() < std::max<Revision>(ask->from.revision, 1)) return Status::waiting;
+    if (ask->swept != 0 && (state_.compacted < ask->swept || state_.sweep_to != 0)) return Status::waiting;
     if (!ask->for_copy && ask->from.revision < state_.compacted) return Status::compacted;
     body = codec::encode(read_page(*engine_, *ask, complete ? query.at : closed(), compacted));
     return Status::done;
@@ -126,7 +127,8 @@ Status ShardModel::answer(const Query& query, Bytes& body) const {
     return Status::done;
   }
   if (query.at <= 0) return Status::malformed;
-  if (query.at < state_.compacted) return Status::compacted;
+  // A new shard lacks what its sources had compacted, and has not compacted that itself.
+  if (query.at < compacted) return Status::compacted;
   etcd::Effort effort(most_rows_read, most_answer_bytes);
   const etcd::View view{*engine_, query.at, compacted, &effort, state_.revision <= query.at, census_.get()};
   if (const auto* portion = std::get_if<AskPortion>(&question)) {

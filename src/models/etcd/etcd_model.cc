@@ -60,7 +60,7 @@ std::optional<Bytes> Implementation::begin(const Bytes& command, storage::Transa
   std::string_view all = command.view();
   if (!take_caller(all, caller_)) return result(Error::malformed);
   const auto op = all.empty() ? Op() : static_cast<Op>(all.front());
-  if (op == Op::extension && extension_ && !batch_ && !agreed_time_) {
+  if (op == Op::extension && extension_ && !batch_ && !agreed_time_ && !signers_.restricted()) {
     pace.spend(Pace::of_a_command);
     body_ = extension_->execute(command.slice(command.size() - all.size() + 1), txn).str();
     return result(Error::none);

@@ -204,6 +204,7 @@ void begin_compaction(State& state, std::int64_t revision) {
 bool Sweep::go_on(Pace& pace) {
   const std::vector<Position> doomed = look(pace);  // collected first: writing invalidates the cursor
   std::string row;
+  bool removed_last = false;
   for (const Position at : doomed) {
     const std::string key = history_key(at);
     if (!txn_.get(table::history, key, row)) continue;
@@ -214,6 +215,13 @@ bool Sweep::go_on(Pace& pace) {
       txn_.erase(table::versions, version_key(version_prefix(event.key), at));
     txn_.erase(table::history, key);
     ++removed_;
+    removed_last = removed_last || event.chain == state_.chain;
+  }
+  // Only where revisions have gaps. An audit holds the running hash against the last event there is.
+  if (removed_last) {
+    const auto last = txn_.cursor(table::history);
+    last->seek_last(history_key({state_.revision + 1, last_sub}));
+    if (last->valid()) state_.chain = decode_event(last->value()).chain;
   }
   return state_.sweep_to == 0 || events_ == 0 || bytes_ == 0;
 }

@@ -7,6 +7,7 @@
 #include <spdlog/spdlog.h>
 
 #include "models/etcd/downgrade.h"
+#include "models/etcd/signers.h"
 
 namespace quorate::server {
 
@@ -104,6 +105,8 @@ Future<std::string> GatewayHost::permit_shards() {
   if (groups_->pool == nullptr) co_return "shards need a pool, and a node with a zoo.cfg is in none";
   if (keyspace_.byzantine())
     co_return "shards trust their nodes, so their keyspace can not run " + keyspace_.protocol_name();
+  if (model_.signers()->restricted())
+    co_return "shards take no signed writes, and this keyspace takes no others";
   if (verifiable_) co_return "a verifiable keyspace has one log, and so no shards";
   if (!models::etcd::downgrade_target(model_.published()).empty()) co_return "a downgrade is under way";
   if (const auto able = node_.all_able(keyspace_, models::etcd::shards_ability); !able)

@@ -28,6 +28,12 @@ cluster::Router::Routed routed_to(ShardGroups::Tell tell) {
 
 }  // namespace
 
+const cluster::KeyspaceRow* ShardGroups::own() const {
+  const cluster::KeyspaceRow* named = own_serial == 0 ? pool->atlas().keyspace_named(keyspace) : nullptr;
+  if (named != nullptr) own_serial = named->serial;
+  return pool->atlas().keyspace(own_serial);
+}
+
 const cluster::KeyspaceRow* ShardGroups::row_of(std::uint64_t shard) const {
   const cluster::KeyspaceRow* whose = own();
   if (whose == nullptr) return nullptr;

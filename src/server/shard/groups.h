@@ -28,13 +28,14 @@ struct ShardGroups {
   // Of other keyspaces with etcd's model, encoded; 0 for any other name.
   void serials(const std::vector<std::string>& names, Tell tell) const;
 
-  [[nodiscard]] const cluster::KeyspaceRow* own() const { return pool->atlas().keyspace_named(keyspace); }
+  [[nodiscard]] const cluster::KeyspaceRow* own() const;
   [[nodiscard]] const cluster::KeyspaceRow* row_of(std::uint64_t shard) const;
 
   cluster::Pool* pool = nullptr;
   std::string keyspace;
   std::uint32_t replicas = 0;
-  Duration patience{};  // of one try
+  Duration patience{};                     // of one try
+  mutable cluster::Serial own_serial = 0;  // once it was seen: a later keyspace of that name is another
 };
 
 // A replica of such a group.
