@@ -10,7 +10,7 @@
 #include "cli/help/help.h"
 #include "cli/server_verbs.h"
 #include "cli/simulator.h"
-#include "registry/registry.h"
+#include "server/logless.h"
 #include "server/models.h"
 
 #ifndef QUORATE_VERSION
@@ -28,8 +28,8 @@ constexpr const char* compiler = "g++ " __VERSION__;
 
 std::string names(const char* quote) {
   std::string out;
-  for (const auto& protocol : registry::served()) {
-    out += fmt::format("{}{}{}{}", out.empty() ? "" : ", ", quote, protocol.name, quote);
+  for (const auto& protocol : server::protocol_names()) {
+    out += fmt::format("{}{}{}{}", out.empty() ? "" : ", ", quote, protocol, quote);
   }
   return out;
 }

@@ -33,12 +33,30 @@ std::expected<void, std::string> Config::recall_from(const std::map<RecordKey, B
   return {};
 }
 
-KeyspaceId KeyspaceConfig::group() const {
-  if (seat) return KeyspaceId(seat.value);
-  return id.none() ? keyspace_id(name) : id;
+std::vector<KeyspaceConfig> Config::stateful() const {
+  std::vector<KeyspaceConfig> all = alone;
+  for (const KeyspaceConfig& keyspace : keyspaces) {
+    if (keyspace.stateful) all.push_back(keyspace.companion());
+  }
+  return all;
 }
 
-std::string KeyspaceConfig::state() const { return seat ? state_of_seat(seat) : name; }
+KeyspaceId companion_of(KeyspaceId group) { return KeyspaceId(group.value ^ (std::uint64_t{1} << 63U)); }
+
+KeyspaceConfig KeyspaceConfig::companion() const {
+  KeyspaceConfig its = *this;
+  its.accompanies = true;
+  return its;
+}
+
+KeyspaceId KeyspaceConfig::group() const {
+  const KeyspaceId own = seat ? KeyspaceId(seat.value) : id.none() ? keyspace_id(name) : id;
+  return accompanies ? companion_of(own) : own;
+}
+
+std::string KeyspaceConfig::state() const {
+  return (seat ? state_of_seat(seat) : name) + std::string(accompanies ? companion_suffix : "");
+}
 
 Descriptor KeyspaceConfig::descriptor() const {
   if (runs) return *runs;

@@ -9,6 +9,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/descriptor.h"
@@ -21,6 +22,10 @@
 #include "storage/rocks_engine.h"
 
 namespace quorate::node {
+
+class Stateful;
+struct Opened;
+using MakeStateful = std::function<std::unique_ptr<Stateful>(Node& node, Opened opened)>;
 
 struct KeyspaceConfig {
   std::string name;  // the same at every node
@@ -43,7 +48,12 @@ struct KeyspaceConfig {
   bool expendable = false;  // a seat whose keyspace can do without it
   bool stays_home = false;  // on the lane of the links and the pool (lane.h)
   bool counts = true;       // when keyspaces are spread over lanes
+  // Of a keyspace that is no replicated log (stateful.h). Without `model` it stands alone. With one, that is
+  // the model of the log that holds its members.
+  MakeStateful stateful = {};
+  bool accompanies = false;  // this is what companion() gave
 
+  [[nodiscard]] KeyspaceConfig companion() const;
   [[nodiscard]] KeyspaceId group() const;       // that id, or the seat's
   [[nodiscard]] std::string state() const;      // the name of its state in the Store
   [[nodiscard]] Descriptor descriptor() const;  // of the configured protocol, whichever way it was given
@@ -53,6 +63,10 @@ struct KeyspaceConfig {
 
 // Never zero: zero is the links' own.
 [[nodiscard]] KeyspaceId keyspace_id(const std::string& name);
+
+// Of the companion of a log, and the other way round.
+[[nodiscard]] KeyspaceId companion_of(KeyspaceId group);
+inline constexpr std::string_view companion_suffix = ".data";  // of its state
 
 // No keyspace has such a name.
 [[nodiscard]] std::string state_of_seat(NodeId seat);
@@ -90,6 +104,9 @@ struct Config {
   std::vector<GroupConfig> groups;  // beside the keyspaces
   Recall recall = {};
   std::function<bool(KeyspaceId)> spent = {};  // as recalled
+  std::vector<KeyspaceConfig> alone = {};      // recovery moves those of `keyspaces` here that have no log
+
+  [[nodiscard]] std::vector<KeyspaceConfig> stateful() const;  // these, and the companions
 
   // Brings `keyspaces` to what the records of `recall.group` say.
   [[nodiscard]] std::expected<void, std::string> recall_from(const std::map<RecordKey, Bytes>& records);

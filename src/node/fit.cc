@@ -52,6 +52,7 @@ std::vector<std::string> without(const std::vector<std::string>& names,
 bool differ(const std::string& a, const std::string& b) { return a != b && !a.empty() && !b.empty(); }
 
 void Fit::has_protocols_of(const KeyspaceConfig& keyspace) {
+  if (keyspace.stateful) return;  // no other keyspace can change to its protocol
   for (const auto& protocol : keyspace.protocols()) {
     const std::string its(protocol.name);
     if (!its.empty() && std::ranges::find(protocols_, its) == protocols_.end()) protocols_.push_back(its);
@@ -65,6 +66,7 @@ net::Hosted Fit::hosted() const {
     mine.keyspaces.push_back({keyspace->name(), generation.protocol, generation.number,
                               keyspace->replica().abilities(), keyspace->model_name()});
   }
+  mine.keyspaces.insert(mine.keyspaces.end(), alone_.begin(), alone_.end());
   mine.protocols = protocols_;
   mine.pooled = seating_ != nullptr;
   return mine;
@@ -106,6 +108,15 @@ std::optional<std::string> Fit::misfit(NodeId peer, const net::Hosted& theirs) c
           "and empty the data directory of the node that had the wrong one",
           keyspace->name(), generation.protocol, here, same->protocol, there);
     }
+  }
+  for (const auto& mine : alone_) {
+    own.push_back(mine.name);
+    const auto same = std::ranges::find(theirs.keyspaces, mine.name, &net::HostedKeyspace::name);
+    if (same == theirs.keyspaces.end() || *same == mine) continue;
+    return fmt::format(
+        "the keyspace '{}' has the model {} and the protocol {} at {}, and {} and {} at {}: configure the "
+        "same for all, and empty the data directory of the node that had the wrong one",
+        mine.name, mine.model, mine.protocol, here, same->model, same->protocol, there);
   }
   if (of_0_1 || theirs.pooled || seating_ != nullptr) return std::nullopt;
   const auto only_here = without(own, others);

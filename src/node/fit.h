@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "net/frame.h"
@@ -23,6 +24,7 @@ class Fit {
 
   void seat_by(const Seating* seating) { seating_ = seating; }
   void has_protocols_of(const KeyspaceConfig& keyspace);
+  void has_alone(net::HostedKeyspace keyspace) { alone_.push_back(std::move(keyspace)); }  // see stateful.h
   [[nodiscard]] const std::vector<std::string>& protocols() const { return protocols_; }
 
   // The handshake: what this node carries, what it has against a peer that carries `theirs`, and that the two
@@ -45,6 +47,7 @@ class Fit {
   const Seating* seating_ = nullptr;
   std::vector<std::string> protocols_;       // that this program has
   std::map<NodeId, net::Hosted> hosted_by_;  // as last told
+  std::vector<net::HostedKeyspace> alone_;
 };
 
 // For such lines.

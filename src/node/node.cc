@@ -23,7 +23,7 @@ Node::Node(Config config, Io& io, Store& store, Tap& tap)
       tap_(&tap),
       fit_(config_.self, keyspaces_, lanes_, tap),
       roster_(config_, keyspaces_, io, tap),
-      space_(config_, all_, lanes_, tap) {}
+      space_(config_, all_, stateful_, lanes_, tap) {}
 
 Node::~Node() { destroy_groups(); }
 
@@ -35,6 +35,7 @@ void Node::destroy_groups() {
   fit_.seat_by(nullptr);
   roster_.seat_by(nullptr);
   std::erase_if(groups_, [this](const auto& group) { return !keyspaces_.contains(group.first); });
+  stateful_.clear();
   keyspaces_.clear();
   all_.clear();
   apart_.clear();
@@ -52,6 +53,7 @@ std::expected<void, std::string> Node::recover() {
 
 std::expected<void, std::string> Node::start() {
   spent_ = std::move(found_.spent);
+  accompanied_ = std::move(found_.accompanied);
   for (const auto& keyspace : config_.keyspaces) {
     if (keyspace.stays_home && keyspace.counts) Lanes::count(lanes_.home(), 1);  // the others go elsewhere
   }
@@ -59,6 +61,7 @@ std::expected<void, std::string> Node::start() {
     if (keyspace.stays_home && keyspace.counts) Lanes::count(lanes_.home(), -1);
     if (auto added = add(std::move(keyspace)); !added) return added;
   }
+  for (auto& [id, opened] : found_.stateful) add(std::move(opened));
   for (const auto& group : std::exchange(config_.groups, {})) {
     if (auto added = add(group); !added) return added;
   }
@@ -75,17 +78,45 @@ std::expected<void, std::string> Node::add(KeyspaceConfig config) {
   const std::string name = config.name;
   const KeyspaceId id = config.group();
   if (group(id) != nullptr) return std::unexpected("keyspace '" + name + "' is there twice");
-  if (!config.seat && !config.model_name.empty() && !store_->note_model(name, config.model_name)) {
-    tap_->say(Tap::Level::warning,
-              fmt::format("keyspace {0}: can not note its model in {1}/state/{0}; the next start tries again",
-                          name, store_->directory()));
-  }
+  note_model(config);
   Recovered& log = found_.log[id];
   tap_->say(Tap::Level::info,
             fmt::format("keyspace {}: {} entries in the log{}", name, log.log.size(),
                         log.snapshot ? " behind a snapshot at " + to_string(log.snapshot->index) : ""));
   tap_->opened(make(std::move(config), std::move(found_.states.at(id)), std::move(log)));
   return {};
+}
+
+void Node::note_model(const KeyspaceConfig& config) {
+  if (config.seat || config.model_name.empty() || store_->note_model(config.name, config.model_name)) return;
+  tap_->say(Tap::Level::warning,
+            fmt::format("keyspace {0}: can not note its model in {1}/state/{0}; the next start tries again",
+                        config.name, store_->directory()));
+}
+
+Stateful& Node::add(Opened opened) {
+  KeyspaceConfig& config = opened.config;
+  const KeyspaceId id = config.group();
+  config.settings.self = config.seat ? config.seat : config_.self;
+  if (!config.seat) config.settings.initial = config_.initial;
+  if (config.accompanies) {
+    opened.members = find(companion_of(id));
+    accompanied_.insert(companion_of(id));
+  } else {
+    note_model(config);
+    roster_.note(id, config_.initial);
+    fit_.has_alone({config.name, std::string(config.descriptor().name), 0, {}, config.model_name});
+  }
+  const MakeStateful make = config.stateful;
+  std::unique_ptr<Stateful> made = make(*this, std::move(opened));
+  Stateful& group = *made;
+  stateful_[id] = &group;
+  groups_[id] = std::move(made);
+  if (group.forgot()) {
+    tap_->say(Tap::Level::error, "keyspace " + group.config().name +
+                                     ": REPAIR: this node has lost data, and gets it from the other members");
+  }
+  return group;
 }
 
 Keyspace& Node::make(KeyspaceConfig config, Found::State state, Recovered log) {
@@ -164,9 +195,16 @@ std::expected<Keyspace*, std::string> Node::add_seat(KeyspaceConfig config) {
   auto home = store_->home(config);
   auto live = replica::Replica::recover_state(*home, {});
   if (!live) return std::unexpected(live.error().what);
+  std::optional<Opened> companion;
+  if (config.stateful) {
+    auto opened = Stateful::open(config.companion(), *store_, {}, true);
+    if (!opened) return std::unexpected(opened.error());
+    companion = *std::move(opened);
+  }
   Keyspace& keyspace = make(std::move(config), {std::move(home), std::move(*live)}, {});
   tap_->opened(keyspace);
   keyspace.start();
+  if (companion) add(*std::move(companion)).start();
   return &keyspace;
 }
 
@@ -175,6 +213,11 @@ void Node::unload(KeyspaceId id) {
   if (keyspace == nullptr) return;
   lanes_.gather();
   keyspace->close();
+  if (const auto companion = stateful_.extract(companion_of(id))) {
+    companion.mapped()->close();
+    io_->end_flush(companion.key());
+    groups_.erase(companion.key());
+  }
   Io& its = keyspace->lane().io();
   its.end_flush(id);
   if (&its != io_) its.hand_over_log();  // before the end of the group, which the home lane writes
@@ -189,9 +232,13 @@ void Node::unload(KeyspaceId id) {
 
 void Node::erase(KeyspaceId id, const std::string& state) {
   unload(id);
-  if (auto erased = store_->erase_state(state); !erased)
-    tap_->say(Tap::Level::warning, erased.error() + "; the next start tries again");
-  io_->append(id, Ticket(UINT64_MAX), {storage::end_of_group()});
+  const auto end = [this](KeyspaceId group, const std::string& its) {
+    if (auto erased = store_->erase_state(its); !erased)
+      tap_->say(Tap::Level::warning, erased.error() + "; the next start tries again");
+    io_->append(group, Ticket(UINT64_MAX), {storage::end_of_group()});
+  };
+  if (accompanied_.erase(id) != 0) end(companion_of(id), state + std::string(companion_suffix));
+  end(id, state);
   tap_->erased(id);
 }
 

@@ -33,6 +33,7 @@
 #include "node/roster.h"
 #include "node/seating.h"
 #include "node/space.h"
+#include "node/stateful.h"
 #include "node/store.h"
 #include "node/tap.h"
 
@@ -51,6 +52,8 @@ class Node {
   // Those of the configuration. A pool knows its seats.
   [[nodiscard]] Keyspace* keyspace(const std::string& name);  // null if there is none
   [[nodiscard]] std::vector<const Keyspace*> keyspaces() const;
+  // Those that are no replicated log, by their own ids: keyspace_id() of a name, or companion_of() a log.
+  [[nodiscard]] const Statefuls& stateful() const { return stateful_; }
   [[nodiscard]] const std::vector<std::string>& protocols() const { return fit_.protocols(); }
 
   // Called once, when each keyspace turns out to have removed this node; the store is marked by then. Without
@@ -133,6 +136,8 @@ class Node {
  private:
   [[nodiscard]] std::expected<void, std::string> add(KeyspaceConfig config);
   [[nodiscard]] std::expected<void, std::string> add(const GroupConfig& config);
+  Stateful& add(Opened opened);
+  void note_model(const KeyspaceConfig& config);
   [[nodiscard]] Keyspace& make(KeyspaceConfig config, Found::State state, Recovered log);
   [[nodiscard]] Group* group(KeyspaceId id) const;
   void at_home(KeyspaceId id, std::move_only_function<void(Keyspace&)> call);  // unless it is gone by then
@@ -152,7 +157,9 @@ class Node {
   std::map<KeyspaceId, std::unique_ptr<Keyspace>> apart_;
   Keyspaces keyspaces_;  // of the configuration
   Keyspaces all_;        // seats too
+  Statefuls stateful_;
   std::set<KeyspaceId> spent_;
+  std::set<KeyspaceId> accompanied_;  // see Found
   Seating* seating_ = nullptr;
   Fit fit_;
   Roster roster_;

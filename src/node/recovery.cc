@@ -1,5 +1,7 @@
 #include "node/recovery.h"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include <fmt/format.h>
@@ -16,6 +18,9 @@ class Recovery {
   Recovery(Config& config, Store& store, Tap& tap) : config_(&config), store_(&store), tap_(&tap) {}
 
   std::expected<Found, std::string> run() {
+    const auto has_no_log = [](const KeyspaceConfig& each) { return each.stateful && !each.model; };
+    std::ranges::copy_if(config_->keyspaces, std::back_inserter(config_->alone), has_no_log);
+    std::erase_if(config_->keyspaces, has_no_log);
     Step step = open_log();
     if (!step) return std::unexpected(step.error());
     if (const auto pool = found_.log.find(keyspace_id(config_->recall.group)); pool != found_.log.end())
@@ -29,7 +34,11 @@ class Recovery {
     for (const auto& keyspace : config_->keyspaces) {
       if (step && !keyspace.seat) step = check_kind(keyspace);
     }
+    for (const auto& keyspace : config_->alone) {
+      if (step) step = check_kind(keyspace);
+    }
     if (step) step = open_states();
+    if (step) step = open_stateful();
     if (step) step = find_spent();
     if (!step) return std::unexpected(step.error());
     return std::move(found_);
@@ -84,10 +93,12 @@ class Recovery {
     for (const auto& keyspace : config_->keyspaces) {
       if (!keyspace.seat) configured.push_back(keyspace.name);
     }
+    for (const auto& keyspace : config_->alone) configured.push_back(keyspace.name);
     auto held = store_->states_held();
     if (!held) return std::unexpected(held.error());
-    std::erase_if(*held,
-                  [this](const auto& state) { return seat_of_state(state) || spent(group_of(state)); });
+    std::erase_if(*held, [this](const std::string& state) {
+      return seat_of_state(state) || state.ends_with(companion_suffix) || spent(group_of(state));
+    });
     const auto missing = without(*held, configured);
     if (missing.empty()) return {};
     if (const auto fresh = without(configured, *held); !fresh.empty()) {
@@ -115,11 +126,47 @@ class Recovery {
     const auto protocols = keyspace.protocols();
     const auto generation =
         replica::recorded_generation(kept->second.records, protocols, protocols.front().name);
+    const std::string was = stateful_protocol(keyspace.group());
+    if (was.empty() ? keyspace.stateful && !generation : was != protocols.front().name) {
+      return std::unexpected(fmt::format(
+          R"(keyspace '{}': its data is of {}, the configuration says "{}", and neither can become the other: )"
+          "name the protocol of the data, or use an empty data directory",
+          keyspace.name, was.empty() ? "a replicated log" : "the protocol \"" + was + "\"",
+          protocols.front().name));
+    }
     if (!generation) return std::unexpected("keyspace '" + keyspace.name + "': " + generation.error());
     return {};
   }
 
-  static KeyspaceId group_of(const std::string& state) {
+  // Empty: no Stateful has recorded one.
+  [[nodiscard]] std::string stateful_protocol(KeyspaceId group) const {
+    for (const KeyspaceId id : {group, companion_of(group)}) {
+      const auto kept = found_.log.find(id);
+      if (kept != found_.log.end() && kept->second.records.contains(Stateful::protocol_key))
+        return kept->second.records.at(Stateful::protocol_key).str();
+    }
+    return {};
+  }
+
+  // A seat whose companion can not be opened stays closed.
+  Step open_stateful() {
+    for (const KeyspaceConfig& keyspace : config_->stateful()) {
+      const bool others = keyspace.seat || config_->initial.members.size() != 1;
+      auto opened = Stateful::open(keyspace, *store_, std::move(found_.log[keyspace.group()]),
+                                   config_->repair && others);
+      if (opened) {
+        found_.stateful[keyspace.group()] = *std::move(opened);
+        continue;
+      }
+      if (!keyspace.seat) return std::unexpected(opened.error());
+      tap_->say(Tap::Level::error, opened.error());
+      std::erase_if(config_->keyspaces, [&](const auto& each) { return each.seat == keyspace.seat; });
+    }
+    return {};
+  }
+
+  static KeyspaceId group_of(std::string state) {
+    if (state.ends_with(companion_suffix)) state.resize(state.size() - companion_suffix.size());
     const NodeId seat = seat_of_state(state);
     return seat ? KeyspaceId(seat.value) : keyspace_id(state);
   }
@@ -130,8 +177,14 @@ class Recovery {
     if (!config_->spent) return {};
     const auto held = store_->states_held();
     if (!held) return std::unexpected(held.error());
-    for (const auto& state : *held) found_.spent.insert(group_of(state));
-    for (const auto& [id, log] : found_.log) found_.spent.insert(id);
+    for (const auto& state : *held) {
+      found_.spent.insert(group_of(state));
+      if (state.ends_with(companion_suffix)) found_.accompanied.insert(group_of(state));
+    }
+    for (const auto& [id, log] : found_.log) {
+      found_.spent.insert(id);
+      if (log.records.contains(Stateful::protocol_key)) found_.accompanied.insert(companion_of(id));
+    }
     std::erase_if(found_.spent, [this](KeyspaceId id) { return !spent(id); });
     return {};
   }

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "node/config.h"
+#include "node/stateful.h"
 #include "node/store.h"
 #include "node/tap.h"
 
@@ -21,6 +22,8 @@ struct Found {
   std::map<KeyspaceId, Recovered> log;
   std::map<KeyspaceId, State> states;
   std::set<KeyspaceId> spent;  // by Config::spent, and something of them is still there
+  std::map<KeyspaceId, Opened> stateful;
+  std::set<KeyspaceId> accompanied;  // something of a companion of these is there
 };
 
 // Refuses data that does not fit the configuration, and repairs what can be repaired. A keyspace whose

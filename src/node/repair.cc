@@ -33,10 +33,14 @@ std::expected<std::vector<Write>, std::string> of_keyspace(
 std::expected<std::vector<Write>, std::string> beginning(const Config& config, Store& store, KeyspaceId id,
                                                          const Records& records, const Lost& lost) {
   const auto is_it = [id](const GroupConfig& group) { return keyspace_id(group.name) == id; };
-  if (std::ranges::any_of(config.groups, is_it)) {
+  const bool stateful = records.contains(Stateful::protocol_key);
+  if (config.initial.members.size() == 1 && std::ranges::count(config.alone, id, &KeyspaceConfig::group) != 0)
+    return std::unexpected("there are none");
+  if (stateful || std::ranges::any_of(config.groups, is_it)) {
     std::vector<Write> writes;
     writes.reserve(records.size());
     for (const auto& [key, value] : records) writes.emplace_back(PutRecord{key, value});
+    if (stateful) writes.emplace_back(PutRecord{Stateful::forgot_key, Bytes::literal("1")});
     return writes;
   }
   const auto keyspace = std::ranges::find(config.keyspaces, id, &KeyspaceConfig::group);
@@ -72,7 +76,7 @@ std::expected<Store::Beginnings, std::string> beginnings(const Config& config, S
   }
   Store::Beginnings all;
   for (const auto& [id, records] : kept) {
-    if (config.spent && config.spent(id)) continue;
+    if (config.spent && (config.spent(id) || config.spent(companion_of(id)))) continue;
     auto writes = beginning(config, store, id, records, lost);
     if (!writes) return std::unexpected(writes.error());
     if (!writes->empty()) all[id] = std::move(*writes);

@@ -17,6 +17,8 @@ constexpr std::uint64_t bytes_between_looks = 1U << 20U;
 void Space::bound_log() {
   const auto log = io_->log_stats();
   if (log.live_bytes <= config_->log_bytes || log.oldest_keyspace.none()) return;
+  if (const auto its = stateful_->find(log.oldest_keyspace); its != stateful_->end())
+    return its->second->checkpoint();
   const auto holder = keyspaces_->find(log.oldest_keyspace);
   if (holder != keyspaces_->end() && holder->second->seated()) checkpoint_sleepers();
   if (holder != keyspaces_->end()) return holder->second->checkpoint();
@@ -66,10 +68,12 @@ void Space::watch(bool flush_had_time) {
   const std::uint64_t reserve = std::min(config_->reserve_bytes, space->total / 8);
   std::uint64_t wanted = reserve;
   for (const auto& [id, keyspace] : *keyspaces_) wanted += keyspace->bytes_unflushed();
+  for (const auto& [id, group] : *stateful_) wanted += group->state().bytes_unflushed();
   wanted_ = wanted;
   const bool pressed = space->free < wanted;
   if (pressed && !pressed_) {
     for (const auto& [id, keyspace] : *keyspaces_) keyspace->checkpoint();
+    for (const auto& [id, group] : *stateful_) group->checkpoint();
   }
   const bool low = space->free < reserve / 4 * 3 || (pressed && pressed_ && (flush_had_time || low_));
   if (flush_had_time || pressed) pressed_ = pressed;
@@ -86,6 +90,7 @@ void Space::watch(bool flush_had_time) {
 std::uint64_t Space::bytes_on_disk() const {
   std::uint64_t total = io_->log_stats().live_bytes;
   for (const auto& [id, keyspace] : *keyspaces_) total += keyspace->engine().bytes_on_disk();
+  for (const auto& [id, group] : *stateful_) total += group->state().bytes_on_disk();
   return total;
 }
 

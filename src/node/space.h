@@ -9,14 +9,20 @@
 #include "node/io.h"
 #include "node/keyspace.h"
 #include "node/lane.h"
+#include "node/stateful.h"
 #include "node/tap.h"
 
 namespace quorate::node {
 
 class Space {
  public:
-  Space(const Config& config, const Keyspaces& keyspaces, Lanes& lanes, Tap& tap)
-      : config_(&config), keyspaces_(&keyspaces), lanes_(&lanes), io_(&lanes.home().io()), tap_(&tap) {}
+  Space(const Config& config, const Keyspaces& keyspaces, const Statefuls& stateful, Lanes& lanes, Tap& tap)
+      : config_(&config),
+        keyspaces_(&keyspaces),
+        stateful_(&stateful),
+        lanes_(&lanes),
+        io_(&lanes.home().io()),
+        tap_(&tap) {}
 
   [[nodiscard]] bool logged(std::size_t bytes);  // by any lane; true if a look has become due
   [[nodiscard]] bool watch_as_the_log_grows();   // each turn; true if it may have asked for checkpoints
@@ -32,6 +38,7 @@ class Space {
 
   const Config* config_;
   const Keyspaces* keyspaces_;
+  const Statefuls* stateful_;
   const Lanes* lanes_;
   Io* io_;
   Tap* tap_;

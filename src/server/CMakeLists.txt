@@ -15,7 +15,7 @@ quorate_library(server_config
   DEPENDS quorate_core quorate_net quorate_tls tomlplusplus::tomlplusplus yaml-cpp)
 quorate_library(server
   SOURCES
-    etcd_keyspace.cc identify.cc listeners.cc metrics.cc models.cc replicas.cc restore.cc server.cc services.cc
+    etcd_keyspace.cc identify.cc listeners.cc logless.cc metrics.cc models.cc replicas.cc restore.cc server.cc services.cc
     shutdown.cc
     pool/admin.cc pool/door.cc pool/joining.cc pool/refounding.cc pool/report.cc pool/setup.cc
     pool/vigil.cc

@@ -13,7 +13,7 @@
 
 namespace quorate::server {
 
-Listeners::Listeners(const Served& served) : served_(served), ready_timer_(served.io()) {}
+Listeners::Listeners(const Premises& premises) : served_(premises), ready_timer_(premises.io) {}
 
 Listeners::~Listeners() {
   *alive_ = false;
@@ -71,20 +71,20 @@ std::expected<void, std::string> Listeners::listen(const net::Address& address, 
                                                    http::Speaker speaker) {
   const Keyspace& config = served_.config;
   const bool for_clients = served_.door != nullptr && std::ranges::count(config.listen, address) != 0;
-  if (for_clients && served_.keyspace.seated()) {
+  if (for_clients && served_.log != nullptr && served_.log->seated()) {
     auto& listener =
-        *all_.emplace_back(std::make_unique<http::Listener>(served_.io(), handler, limits, tls_of(address)));
+        *all_.emplace_back(std::make_unique<http::Listener>(served_.io, handler, limits, tls_of(address)));
     if (speaker) listener.speak(std::move(speaker));
     served_.door->attach(listener, config);
     return {};
   }
   const std::string host = address.host == "localhost" ? "127.0.0.1" : address.host;
-  auto acceptor = address.path.empty() ? net::open_acceptor(served_.io(), host, address.port)
-                                       : net::listen_on_file(served_.io(), address.path);
+  auto acceptor = address.path.empty() ? net::open_acceptor(served_.io, host, address.port)
+                                       : net::listen_on_file(served_.io, address.path);
   if (!acceptor) return std::unexpected("keyspace '" + config.name + "': " + acceptor.error());
   if (!address.path.empty()) socket_files_.push_back(address.path);
   tls::Context* tls = tls_of(address);
-  auto listener = std::make_unique<http::Listener>(served_.io(), handler, limits, tls);
+  auto listener = std::make_unique<http::Listener>(served_.io, handler, limits, tls);
   const bool both = tls != nullptr && !address.tls;
   if (both) listener->serve_plain_too();
   const bool http = !speaker;
@@ -108,20 +108,18 @@ std::expected<void, std::string> Listeners::listen(const net::Address& address, 
 
 // Whoever can be read from has joined the others, and answers.
 void Listeners::await_leader(std::function<void()> ready) {
-  served_.keyspace.read(
-      replicated_log::ReadMode::quorum,
-      [this, alive = alive_, ready = std::move(ready)](const replica::Outcome<Index>& outcome) mutable {
-        if (!*alive) return;
-        if (outcome) {
-          spdlog::info("keyspace {}: ready to serve client requests", served_.config.name);
-          return ready();
-        }
-        ready_timer_.expires_after(std::chrono::milliseconds(100));
-        ready_timer_.async_wait(
-            [this, alive, ready = std::move(ready)](boost::system::error_code error) mutable {
-              if (!error && *alive) await_leader(std::move(ready));
-            });
-      });
+  served_.log->read(replicated_log::ReadMode::quorum, [this, alive = alive_, ready = std::move(ready)](
+                                                          const replica::Outcome<Index>& outcome) mutable {
+    if (!*alive) return;
+    if (outcome) {
+      spdlog::info("keyspace {}: ready to serve client requests", served_.config.name);
+      return ready();
+    }
+    ready_timer_.expires_after(std::chrono::milliseconds(100));
+    ready_timer_.async_wait([this, alive, ready = std::move(ready)](boost::system::error_code error) mutable {
+      if (!error && *alive) await_leader(std::move(ready));
+    });
+  });
 }
 
 void Listeners::shutdown(std::function<void()> done) {

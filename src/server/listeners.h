@@ -18,7 +18,8 @@ namespace quorate::server {
 
 class Listeners {
  public:
-  explicit Listeners(const Served& served);
+  explicit Listeners(const Served& served) : Listeners(served.premises()) {}
+  explicit Listeners(const Premises& premises);
   ~Listeners();
   Listeners(const Listeners&) = delete;
   Listeners& operator=(const Listeners&) = delete;
@@ -31,7 +32,7 @@ class Listeners {
                                                         const char* whom, const http::Limits& limits,
                                                         http::Speaker speaker = nullptr);
   [[nodiscard]] tls::Context::Handshakes handshakes() const;  // of clients
-  // Calls once, when clients are served.
+  // Calls once, when the log has a leader.
   void await_leader(std::function<void()> ready);
   void shutdown(std::function<void()> done);  // no new requests; `done` when the open ones have ended
 
@@ -40,7 +41,7 @@ class Listeners {
   void leave_door();
   [[nodiscard]] tls::Context* tls_of(const net::Address& address) const;
 
-  const Served served_;
+  const Premises served_;
   boost::asio::steady_timer ready_timer_;
   std::shared_ptr<tls::Context> tls_;
   std::shared_ptr<tls::Context> metrics_tls_;

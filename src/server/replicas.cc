@@ -6,8 +6,10 @@
 #include <unistd.h>
 
 #include "registry/options.h"
+#include "registry/pool.h"
 #include "registry/registry.h"
 #include "server/config/client_limits.h"
+#include "server/logless.h"
 #include "server/models.h"
 
 namespace quorate::server {
@@ -49,6 +51,37 @@ std::expected<runtime::KeyspaceConfig, std::string> keyspace_config(const Keyspa
   return out;
 }
 
+// The log that holds its members runs the protocol of a pool's directory, under the keyspace's name for it.
+// So the two sides of a link, and the data and the configuration, are compared as for any other.
+std::expected<runtime::KeyspaceConfig, std::string> any_config(const Keyspace& keyspace, const Config& node,
+                                                               const MemoryBudget& budget, int open_files) {
+  const Logless* logless = find_logless(keyspace.protocol);
+  if (logless == nullptr) return keyspace_config(keyspace, budget, open_files);
+  const std::string it = "keyspace '" + keyspace.name + "': ";
+  if (keyspace.model != logless->model) {
+    return std::unexpected(
+        fmt::format(R"({}the protocol {} needs model = "{}")", it, logless->name, logless->model));
+  }
+  if (keyspace.verifiable)
+    return std::unexpected(it + "the protocol " + keyspace.protocol + " has no log that could be verifiable");
+  auto group = logless->group(node, keyspace);
+  if (!group) return std::unexpected(it + group.error());
+  Descriptor runs = registry::for_directory();
+  Keyspace plain = keyspace;
+  plain.protocol = runs.name;
+  plain.options.clear();
+  auto out = keyspace_config(plain, budget, open_files);
+  if (!out) return out;
+  runs.name = logless->name;
+  runs.wrote = nullptr;
+  out->runs = runs;
+  out->may_run = {};
+  out->model = nullptr;
+  if (logless->members != nullptr) out->model = logless->members;
+  out->stateful = *std::move(group);
+  return out;
+}
+
 MemoryBudget budget_of(const Config& config) {
   const std::uint64_t memory = config.memory_bytes != 0 ? config.memory_bytes : group_limit();
   if (memory != 0) spdlog::info("memory: {} MiB to manage with", memory >> 20U);
@@ -78,12 +111,12 @@ DescriptorShares descriptors_of(const Config& config) {
 
 Shares Shares::of(const Config& config) {
   const MemoryBudget memory = budget_of(config);
-  return {memory, descriptors_of(config), storage::make_shared_cache(memory.cache)};
+  return {memory, descriptors_of(config), storage::make_shared_cache(memory.cache), &config};
 }
 
 std::expected<runtime::KeyspaceConfig, std::string> replica_config(const Keyspace& keyspace,
                                                                    const Shares& shares) {
-  return keyspace_config(keyspace, shares.memory, shares.descriptors.state);
+  return any_config(keyspace, *shares.node, shares.memory, shares.descriptors.state);
 }
 
 // A keyspace that is flooded is refused long before it has the node's memory.
@@ -99,7 +132,8 @@ std::expected<runtime::KeyspaceConfig, std::string> seat_config(const Keyspace& 
                                                                 const Shares& shares) {
   constexpr int open_files = 64;
   const MemoryBudget budget = seat_budget(shares);
-  auto config = keyspace_config(keyspace, budget, std::min(shares.descriptors.state, open_files));
+  if (stands_alone(keyspace)) return std::unexpected("no pool can place the protocol " + keyspace.protocol);
+  auto config = any_config(keyspace, *shares.node, budget, std::min(shares.descriptors.state, open_files));
   if (!config) return config;
   config->replica.recent_bytes = budget.kept_log / 4;
   if (keyspace.cache_bytes == 0) config->storage.shared_cache = shares.cache;

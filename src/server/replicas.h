@@ -17,6 +17,7 @@ struct Shares {
   MemoryBudget memory;  // of one keyspace of the file
   DescriptorShares descriptors;
   std::shared_ptr<storage::SharedCache> cache;  // of all that a pool places here
+  const Config* node = nullptr;                 // that they are of; it outlives them
 };
 
 [[nodiscard]] std::expected<runtime::KeyspaceConfig, std::string> replica_config(const Keyspace& keyspace,

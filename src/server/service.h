@@ -27,20 +27,39 @@ class Door;
 enum class NodeState : std::uint8_t { unknown, alive, dead, removed };
 using NodeStates = std::map<NodeId, NodeState>;  // empty where there is no pool
 
-class Service {
+// It needs no replicated log: see logless.h.
+class BareService {
  public:
-  Service() = default;
-  Service(const Service&) = delete;
-  Service& operator=(const Service&) = delete;
-  virtual ~Service() = default;
+  BareService() = default;
+  BareService(const BareService&) = delete;
+  BareService& operator=(const BareService&) = delete;
+  virtual ~BareService() = default;
 
   [[nodiscard]] virtual std::expected<void, std::string> listen() = 0;
   virtual void start(std::function<void()> ready) = 0;  // which is called once clients are served
   // No new requests; `done` when the open ones have ended.
   virtual void shutdown(std::function<void()> done) = 0;
-  [[nodiscard]] virtual runtime::Keyspace& keyspace() = 0;
   // What this node believes of the others. Every node is told; the leader's belief counts.
   virtual void nodes_are(const NodeStates& /*nodes*/) {}
+};
+
+class Service : public BareService {
+ public:
+  [[nodiscard]] virtual runtime::Keyspace& keyspace() = 0;
+};
+
+// What a service without a replicated log is made for. Served explains the fields.
+struct Premises {
+  runtime::Node& node;
+  const Config& node_config;
+  const Keyspace& config;
+  boost::asio::io_context& io;
+  std::uint64_t answer_bytes = 0;
+  std::uint64_t descriptors = 0;
+  Door* door = nullptr;
+  runtime::Keyspace* log = nullptr;  // null where it stands alone
+  const cluster::Pool* pool = nullptr;
+  std::function<bool()> managed = [] { return false; };
 };
 
 // What a service is made for. All that it refers to outlives it.
@@ -59,6 +78,9 @@ struct Served {
 
   // The keyspace's reactor. The service runs there, and may only look at the node (node/lane.h).
   [[nodiscard]] boost::asio::io_context& io() const { return runtime::Node::context_of(keyspace); }
+  [[nodiscard]] Premises premises() const {
+    return {node, node_config, config, io(), answer_bytes, descriptors, door, &keyspace, pool, managed};
+  }
 };
 
 }  // namespace quorate::server

@@ -9,6 +9,7 @@
 
 #include "joining/marks.h"
 #include "server/config/keyspace_text.h"
+#include "server/logless.h"
 #include "server/models.h"
 #include "server/pool/setup.h"
 #include "server/when_all.h"
@@ -73,10 +74,11 @@ std::expected<void, std::string> Services::start(std::function<void()> ready) {
   for (const Keyspace& config : config_.keyspaces) {
     Entrance& its = entrance(runtime::keyspace_id(config.name).value, config.name);
     runtime::Keyspace* replica = node_.keyspace(config.name);
-    if (replica == nullptr) continue;  // the pool has moved it
+    if (replica == nullptr && !stands_alone(config)) continue;  // the pool has moved it
     its.serving = std::make_unique<Serving>();
     *its.serving->awaited = awaited;
-    if (auto served = serve(its, *replica, config); !served) return served;
+    if (auto served = replica != nullptr ? serve(its, *replica, config) : serve_alone(its, config); !served)
+      return served;
   }
   if (pool_ == nullptr) return {};
   if (pool_->founded()) changed();
@@ -92,7 +94,7 @@ void Services::watch_nodes() {
                [this](const NodeStates& nodes) {
                  for (const auto& [key, its] : entrances_) {
                    if (!its.serving || its.serving->stopping || !its.serving->lists_nodes) continue;
-                   const node::Lane::Visit visit(its.serving->service->keyspace().lane());
+                   const node::Lane::Visit visit(lane_of(*its.serving));
                    its.serving->service->nodes_are(nodes);
                  }
                })
@@ -109,19 +111,46 @@ std::expected<void, std::string> Services::serve(Entrance& its, runtime::Keyspac
   };
   Serving& serving = *its.serving;
   serving.lists_nodes = (*find_data_model(config.model))->lists_nodes;
-  serving.service =
-      (*find_data_model(config.model))
-          ->serve({.node = node_,
-                   .keyspace = replica,
-                   .node_config = config_,
-                   .config = config,
-                   .answer_bytes = (replica.seated() ? seat_budget(shares_) : shares_.memory).answers,
-                   .descriptors = shares_.descriptors.clients,
-                   .opened_in = opened_in_,
-                   .door = its.door.get(),
-                   .admin = runs_pool(config, config_) ? admin_.get() : nullptr,
-                   .pool = pool_,
-                   .managed = managed});
+  const Served served{.node = node_,
+                      .keyspace = replica,
+                      .node_config = config_,
+                      .config = config,
+                      .answer_bytes = (replica.seated() ? seat_budget(shares_) : shares_.memory).answers,
+                      .descriptors = shares_.descriptors.clients,
+                      .opened_in = opened_in_,
+                      .door = its.door.get(),
+                      .admin = runs_pool(config, config_) ? admin_.get() : nullptr,
+                      .pool = pool_,
+                      .managed = managed};
+  serving.replica = &replica;
+  if (const Logless* logless = find_logless(config.protocol)) {
+    serving.service =
+        logless->serve(served.premises(), *node_.stateful().at(node::companion_of(replica.id())));
+    return open(serving);
+  }
+  std::unique_ptr<Service> service = (*find_data_model(config.model))->serve(served);
+  serving.replica = &service->keyspace();
+  serving.service = std::move(service);
+  return open(serving);
+}
+
+std::expected<void, std::string> Services::serve_alone(Entrance& its, const Keyspace& config) {
+  const Premises premises{.node = node_,
+                          .node_config = config_,
+                          .config = config,
+                          .io = node_.context(),
+                          .answer_bytes = shares_.memory.answers,
+                          .descriptors = shares_.descriptors.clients};
+  its.serving->service =
+      find_logless(config.protocol)->serve(premises, *node_.stateful().at(node::keyspace_id(config.name)));
+  return open(*its.serving);
+}
+
+node::Lane& Services::lane_of(const Serving& serving) const {
+  return serving.replica != nullptr ? serving.replica->lane() : node_.lanes().home();
+}
+
+std::expected<void, std::string> Services::open(Serving& serving) {
   if (auto listening = serving.service->listen(); !listening) return listening;
   serving.service->start([awaited = std::weak_ptr(serving.awaited), &home = node_.lanes().home()] {
     home.run([awaited] {
@@ -193,7 +222,7 @@ void Services::stop(Serving& serving, std::function<void()> done) {
   }
   if (std::exchange(serving.stopping, true)) return;
   serving.awaited->reset();
-  const node::Lane::Visit visit(serving.service->keyspace().lane());
+  const node::Lane::Visit visit(lane_of(serving));
   serving.service->shutdown([this, &serving] {
     node_.lanes().home().run([this, &serving] {
       serving.stopped = true;
@@ -205,13 +234,13 @@ void Services::stop(Serving& serving, std::function<void()> done) {
 
 void Services::closing(runtime::Keyspace& keyspace, std::function<void()> done) {
   const auto at = std::ranges::find_if(entrances_, [&](const auto& each) {
-    return each.second.serving && &each.second.serving->service->keyspace() == &keyspace;
+    return each.second.serving && each.second.serving->replica == &keyspace;
   });
   if (at == entrances_.end()) return done();
   stop(*at->second.serving, [this, key = at->first, done = std::move(done)] {
     auto& serving = entrances_.at(key).serving;
     {
-      const node::Lane::Visit visit(serving->service->keyspace().lane());
+      const node::Lane::Visit visit(lane_of(*serving));
       serving.reset();
     }
     done();

@@ -35,7 +35,8 @@ class Services final : private cluster::Listener {
   // A service outlives its shutdown, because its replica may hold its completions.
   struct Serving {
     std::unique_ptr<const Keyspace> config;  // but for one of the file
-    std::unique_ptr<Service> service;
+    std::unique_ptr<BareService> service;
+    runtime::Keyspace* replica = nullptr;  // null where the keyspace has no log
     std::shared_ptr<std::shared_ptr<void>> awaited =
         std::make_shared<std::shared_ptr<void>>();  // see `ready`
     bool lists_nodes = false;
@@ -58,6 +59,9 @@ class Services final : private cluster::Listener {
   [[nodiscard]] std::vector<NodeId> holders(const std::string& name, Key key);
   [[nodiscard]] std::expected<void, std::string> serve(Entrance& entrance, runtime::Keyspace& replica,
                                                        const Keyspace& config);
+  [[nodiscard]] std::expected<void, std::string> serve_alone(Entrance& entrance, const Keyspace& config);
+  [[nodiscard]] std::expected<void, std::string> open(Serving& serving);
+  [[nodiscard]] node::Lane& lane_of(const Serving& serving) const;
   void follow(const cluster::KeyspaceRow& row);
   void tend_agent(Entrance& entrance);
   void watch_nodes();

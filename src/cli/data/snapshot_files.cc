@@ -6,19 +6,13 @@
 
 #include "cli/data/whole_cluster.h"
 #include "cli/text/text.h"
-#include "registry/registry.h"
+#include "server/logless.h"
 #include "server/models.h"
 #include "server/process/ownership.h"
 #include "server/restore.h"
 
 namespace quorate::cli {
 namespace {
-
-std::vector<std::string> known_protocols() {
-  std::vector<std::string> names;
-  for (const auto& protocol : registry::served()) names.emplace_back(protocol.name);
-  return names;
-}
 
 // A file that release 0.1 took from a damaged member.
 std::string not_whole(const std::string& path, const server::BackupStatus& status) {
@@ -40,9 +34,9 @@ server::BackupStatus status_of(const std::string& path, bool checked = true) {
 server::Config configuration(const RestoreOptions& options) {
   auto flags = options.flags;
   flags.peer_tls.automatic = true;  // peer URLs may be https; certificates are the server's business
-  auto config = options.config.empty()
-                    ? server::from_etcd_flags(flags)
-                    : server::read_config(options.config, known_protocols(), server::data_model_names());
+  auto config = options.config.empty() ? server::from_etcd_flags(flags)
+                                       : server::read_config(options.config, server::protocol_names(),
+                                                             server::data_model_names());
   if (!config) throw Failure{kBadArguments, config.error()};
   return std::move(*config);
 }

@@ -29,6 +29,7 @@
 #include "cli/server_verbs.h"
 #include "cli/text/text.h"
 #include "registry/registry.h"
+#include "server/logless.h"
 #include "server/models.h"
 #include "server/server.h"
 #include "tls/context.h"
@@ -375,7 +376,13 @@ int dev(std::vector<std::string> args) {
   app.add_flag("--tls", options.tls,
                "use TLS for clients and peers, with a generated certificate in DIR/tls/cert.pem");
   if (const auto ended = ended_by_words(app, std::move(args))) return *ended;
-  if (!options.protocol.empty()) {
+  if (const server::Logless* logless = server::find_logless(options.protocol)) {
+    if (options.model.empty()) options.model = logless->model;
+    if (options.model != logless->model) {
+      std::fprintf(stderr, "quorate dev: --protocol %s needs --model %s\n", logless->name, logless->model);
+      return 2;
+    }
+  } else if (!options.protocol.empty()) {
     if (auto known = registry::find(options.protocol); !known) {
       std::fprintf(stderr, "quorate dev: %s\n", known.error().c_str());
       return 2;

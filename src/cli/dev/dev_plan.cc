@@ -21,6 +21,7 @@
 
 #include "registry/registry.h"
 #include "server/config/config.h"
+#include "server/logless.h"
 #include "server/process/cores.h"
 
 namespace quorate::cli {
@@ -182,8 +183,10 @@ std::expected<DevPlan, std::string> make_plan(const DevOptions& options) {
     plan->protocol = options.protocol.empty() ? "raft" : options.protocol;
     if (!options.model.empty()) plan->model = options.model;
     const auto protocol = registry::find(plan->protocol);
-    if (!protocol) return std::unexpected(protocol.error());
-    plan->nodes.resize(options.nodes == 0 ? (*protocol)->nodes_for(1) : options.nodes);
+    const server::Logless* logless = server::find_logless(plan->protocol);
+    if (!protocol && logless == nullptr) return std::unexpected(protocol.error());
+    const std::size_t usual = logless != nullptr ? logless->nodes : (*protocol)->nodes_for(1);
+    plan->nodes.resize(options.nodes == 0 ? usual : options.nodes);
   }
   plan->verifiable = plan->verifiable || options.verifiable;
   Ports ports;

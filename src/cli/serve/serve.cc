@@ -15,6 +15,7 @@
 #include "cli/server_verbs.h"
 #include "registry/registry.h"
 #include "server/config/etcd_yaml.h"
+#include "server/logless.h"
 #include "server/models.h"
 #include "server/process/logging.h"
 #include "server/process/ownership.h"
@@ -164,7 +165,7 @@ class Serve {
   std::expected<server::Config, std::string> configure() {
     std::vector<std::string> protocols;
     for (const auto& protocol : registry::served()) protocols.emplace_back(protocol.name);
-    if (!file_.empty()) return from_file(protocols);
+    if (!file_.empty()) return from_file(server::protocol_names());
     if (!as_etcd_ && etcd_.first_given().empty()) {
       return std::unexpected(
           "name a configuration file (--config FILE) or a member (--name NAME ...); see --help");

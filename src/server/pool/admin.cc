@@ -12,6 +12,7 @@
 #include "registry/registry.h"
 #include "server/config/keyspace_text.h"
 #include "server/consul/consul_keyspace.h"
+#include "server/logless.h"
 #include "server/pool/report.h"
 #include "server/pool/setup.h"
 
@@ -29,6 +30,10 @@ std::unexpected<std::string> no_keyspace(const std::string& name) {
 }
 
 std::expected<void, std::string> check_protocol(const std::string& name) {
+  if (const Logless* logless = find_logless(name)) {
+    if (logless->members != nullptr) return {};
+    return std::unexpected("no pool can place the protocol " + name + ". Put it into the configuration");
+  }
   const auto protocol = registry::find(name);
   if (!protocol) return std::unexpected(one_line(protocol.error()));
   if ((*protocol)->faults == FaultModel::byzantine)
@@ -123,8 +128,14 @@ Admin::Asked Admin::create(const quoratepb::PoolCreate& asked) const {
     return std::unexpected(why);
   if (const std::string why = keyspace->consul ? "" : why_unmovable(*keyspace); !why.empty())
     return std::unexpected("a pool can not place this keyspace: " + why + ". Put it into the configuration");
-  if (auto options = registry::with_options(**registry::find(spec.protocol), keyspace->options); !options)
+  if (const Logless* logless = find_logless(spec.protocol)) {
+    if (spec.model != logless->model)
+      return std::unexpected("the protocol " + spec.protocol + " needs --model " + logless->model);
+    if (auto group = logless->group(config_, *keyspace); !group) return std::unexpected(group.error());
+  } else if (auto options = registry::with_options(**registry::find(spec.protocol), keyspace->options);
+             !options) {
     return std::unexpected(options.error());
+  }
   if (keyspace->tls) {
     if (auto context = tls::Context::open(tls::Side::server, *keyspace->tls); !context)
       return std::unexpected("TLS: " + context.error());
@@ -151,6 +162,9 @@ Admin::Asked Admin::amend(const quoratepb::PoolAmend& asked) const {
           amend.protocol.empty() ? std::expected<void, std::string>() : check_protocol(amend.protocol);
       !known)
     return std::unexpected(known.error());
+  if (!amend.protocol.empty() && amend.protocol != row->runs &&
+      (find_logless(amend.protocol) != nullptr || find_logless(row->runs) != nullptr))
+    return std::unexpected("a keyspace can not change from " + row->runs + " to " + amend.protocol);
   if (amend.pinned != false || !row->from_file) return amend;
   // Other nodes have only the text.
   Config joined;

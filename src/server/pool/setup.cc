@@ -7,6 +7,7 @@
 #include "registry/pool.h"
 #include "registry/registry.h"
 #include "server/config/keyspace_text.h"
+#include "server/logless.h"
 #include "server/models.h"
 #include "server/proof/settings.h"
 
@@ -36,12 +37,17 @@ std::expected<Keyspace, std::string> keyspace_of(const cluster::Spec& spec, cons
   if (own != config.keyspaces.end()) return *own;
   std::vector<std::string> protocols;
   for (const auto& protocol : registry::all()) protocols.emplace_back(protocol.name);
+  for (const Logless& protocol : logless_protocols()) {
+    if (protocol.members != nullptr) protocols.emplace_back(protocol.name);
+  }
   return keyspace_of(
       {spec.name, spec.model, spec.protocol, static_cast<std::uint16_t>(spec.port), spec.settings}, config,
       protocols, data_model_names());
 }
 
-bool needs_home(const Keyspace& keyspace, const Config& config) { return runs_pool(keyspace, config); }
+bool needs_home(const Keyspace& keyspace, const Config& config) {
+  return runs_pool(keyspace, config) || find_logless(keyspace.protocol) != nullptr;
+}
 
 cluster::Machine machine_of(const Config& config, NodeId self, const std::string& key) {
   std::map<std::string, std::string> listens;
@@ -83,7 +89,9 @@ std::expected<void, std::string> add_pool(runtime::NodeConfig& node, const Confi
                           .pulse = registry::for_pulse(),
                           .rebuild_after = config.pool.rebuild_after};
   of_pool.storage.shared_cache = shares.cache;
-  for (const auto& keyspace : config.keyspaces) of_pool.files.push_back(file_of(keyspace, config));
+  for (const auto& keyspace : config.keyspaces) {
+    if (!stands_alone(keyspace)) of_pool.files.push_back(file_of(keyspace, config));
+  }
   node.recall = cluster::Pool::recall(of_pool);
   node.participants.push_back({cluster::Pool::group, [of_pool, &made](runtime::Node& host, KeyspaceId id,
                                                                       const Recovered& recovered) {

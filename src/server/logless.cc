@@ -1,0 +1,34 @@
+#include "server/logless.h"
+
+#include <algorithm>
+
+#include "registry/registry.h"
+
+namespace quorate::server {
+
+std::span<const Logless> logless_protocols() {
+  static const std::vector<Logless> all = {
+      // One line for each.
+  };
+  return all;
+}
+
+const Logless* find_logless(std::string_view name) {
+  const auto all = logless_protocols();
+  const auto found = std::ranges::find(all, name, &Logless::name);
+  return found == all.end() ? nullptr : &*found;
+}
+
+bool stands_alone(const Keyspace& keyspace) {
+  const Logless* logless = find_logless(keyspace.protocol);
+  return logless != nullptr && logless->members == nullptr;
+}
+
+std::vector<std::string> protocol_names() {
+  std::vector<std::string> names;
+  for (const auto& protocol : registry::served()) names.emplace_back(protocol.name);
+  for (const auto& protocol : logless_protocols()) names.emplace_back(protocol.name);
+  return names;
+}
+
+}  // namespace quorate::server
