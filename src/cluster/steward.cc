@@ -101,6 +101,9 @@ bool Steward::change_members(const KeyspaceRow& row, node::Keyspace& keyspace,
     members.push_back({seat.id, Role::learner, {}});
   } else if (seat.stage == Stage::joining) {
     member->role = Role::voter;
+  } else if (const auto data = site_->node.stateful().find(node::companion_of(keyspace.id()));
+             data != site_->node.stateful().end() && !data->second->lets_go(seat.id)) {
+    return true;
   } else if (seat.id != keyspace.self()) {
     members.erase(member);
   } else {

@@ -53,6 +53,7 @@ void Survey::tend() {
   if (passed < 2s) return;
   std::uint64_t requests = 0;
   for (const auto& [serial, keyspace] : site_->open) requests += keyspace->requests();
+  for (const auto& [id, group] : site_->node.stateful()) requests += group->requests();
   rate_ = (requests - std::min(requests, requests_)) * 1000 / static_cast<std::uint64_t>(passed / 1ms);
   requests_ = requests;
   counted_at_ = site_->now();

@@ -2,13 +2,16 @@
 
 #include <algorithm>
 
+#include "eventual/charter.h"
 #include "registry/registry.h"
+#include "server/redis/gossip_keyspace.h"
 
 namespace quorate::server {
 
 std::span<const Logless> logless_protocols() {
   static const std::vector<Logless> all = {
       // One line for each.
+      {"gossip", "redis", 3, &gossip_group, &serve_gossip, &eventual::make_charter_model},
   };
   return all;
 }

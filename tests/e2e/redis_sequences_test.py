@@ -8,7 +8,7 @@ import tempfile
 from typing import Any
 
 from cluster import run
-from resp import Client, Line, Node, real_redis
+from resp import Client, Line, Node, dev_cluster, real_redis
 
 # K: a key, F: a field or member, V: a value, N: a number, P: a pattern, T: seconds, M: milliseconds, D: a date in seconds,
 # E: one in milliseconds, X and Y: a key and a field for floats, R: a float, L: many members, C: a count of all or none.
@@ -30,6 +30,9 @@ nonsense V*; auth V; auth default|other V; client getname; client setname F; unw
 TEMPLATES = [each.split() for each in GRAMMAR.strip().replace('\n', ';').split(';')]
 NOT_IN_TRANSACTIONS = ('select', 'auth', 'client')  # Quorate refuses these there
 UNORDERED = ('keys', 'hkeys', 'hvals', 'smembers', 'sinter', 'sunion', 'sdiff', 'spop')
+ATOMIC = {'append', 'getdel', 'getset', 'hsetnx', 'msetnx', 'rename', 'renamenx', 'sdiffstore', 'setnx', 'setrange', 'sinterstore',
+          'smove', 'spop', 'sunionstore', 'multi', 'exec', 'discard', 'watch'}  # refused under gossip
+UNTRIED = {'command', 'config', 'delex', 'hello', 'info', 'quit', 'quorate', 'reset', 'time'}
 seeds = range(1, 7)
 
 
@@ -117,10 +120,15 @@ def same(line: Line, ours: tuple[str, Any], theirs: tuple[str, Any]) -> bool:
     return normal(line, ours) == normal(line, theirs)
 
 
-def compare(ports: tuple[int, int], seed: int) -> set[str]:
-    """Two clients take turns. Gives the commands that succeeded."""
+def needs_log(line: Line) -> bool:
+    words = [str(word).lower() for word in line]
+    return words[0] in ATOMIC or (words[0] == 'set' and bool({'nx', 'xx', 'get'} & set(words[3:])))
+
+
+def compare(nodes: list[int], real: int, seed: int, merges: bool = False) -> set[str]:
+    """Two clients take turns, at the first and the last node. Gives the commands that succeeded."""
     generator = Generator(seed)
-    pairs = [[Client(port) for port in ports] for _ in range(2)]
+    pairs = [[Client(port), Client(real)] for port in (nodes[0], nodes[-1])]
     for client in pairs[0]:
         client('flushall')
     for client in pairs[1]:
@@ -128,6 +136,7 @@ def compare(ports: tuple[int, int], seed: int) -> set[str]:
     succeeded = set()
     for _ in range(300):
         lines, pair = generator.pipeline(), generator.random.choice(pairs)
+        lines = [line for line in lines if not (merges and needs_log(line))] or [['ping']]
         if str(lines[-1][0]).startswith('flush'):
             for each in (*pairs[0], *pairs[1]):
                 each('unwatch')
@@ -146,9 +155,18 @@ def compare(ports: tuple[int, int], seed: int) -> set[str]:
 
 
 def generated_commands_get_the_same_replies() -> None:
-    succeeded = set().union(*(compare(both, seed) for seed in seeds))
+    succeeded = set().union(*(compare([both[0]], both[1], seed) for seed in seeds))
     untried = set(Client(both[0])('command', 'list')) - succeeded
-    assert untried <= {'command', 'config', 'delex', 'hello', 'info', 'quit', 'quorate', 'reset', 'time'}, untried
+    assert untried <= UNTRIED, untried
+
+
+def generated_commands_get_the_same_replies_under_gossip() -> None:
+    with dev_cluster('--protocol', 'gossip') as (_, ports):
+        succeeded = set().union(*(compare(ports, both[1], seed, merges=True) for seed in seeds[:3]))
+        client = Client(ports[0])
+        assert set(client('command', 'list')) - succeeded <= UNTRIED | ATOMIC
+        for name, arity, *_flags in client('command', 'info', *ATOMIC):
+            assert 'protocol raft' in client.refusal(name, *['k'] * (abs(arity) - 1)), name
 
 
 def every_command_of_redis_is_there_or_refused_with_a_reason() -> None:
@@ -178,5 +196,6 @@ if __name__ == '__main__':
         seeds = range(int(sys.argv[1]), sum(map(int, [*sys.argv[1:], len(seeds)][:2])))
     with tempfile.TemporaryDirectory() as folder, Node(folder, 'n1') as node, real_redis(folder) as real:
         both = (node.port, real)
-        sys.exit(run([generated_commands_get_the_same_replies, every_command_of_redis_is_there_or_refused_with_a_reason,
+        sys.exit(run([generated_commands_get_the_same_replies, generated_commands_get_the_same_replies_under_gossip,
+                      every_command_of_redis_is_there_or_refused_with_a_reason,
                       broken_requests_get_the_same_replies]))

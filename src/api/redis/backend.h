@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "models/redis/batch.h"
@@ -21,6 +22,7 @@ struct Standing {
     std::uint64_t id = 0;
     std::string address;  // where its peers reach it
     bool voter = true;
+    std::string note{};  // behind its role
   };
   std::string keyspace;
   std::string protocol;
@@ -29,6 +31,11 @@ struct Standing {
   std::uint64_t term = 0;
   std::uint64_t applied = 0;
   std::vector<Member> members;
+  // Under gossip.
+  std::uint32_t n = 0;
+  std::uint32_t r = 0;
+  std::uint32_t w = 0;
+  std::vector<std::pair<const char*, std::uint64_t>> figures{};
 };
 
 // What an operator asks for.
@@ -38,12 +45,28 @@ struct Change {
   std::string name;  // a member's address for peers, or a protocol
 };
 
+// The file of a backup without its checksum, piece by piece.
+class Backup {
+ public:
+  using Piece = std::move_only_function<void(std::expected<std::string, std::string>)>;  // or the error
+
+  Backup() = default;
+  Backup(const Backup&) = delete;
+  Backup& operator=(const Backup&) = delete;
+  virtual ~Backup() = default;
+
+  virtual void next(Piece done) = 0;  // `done` may end this object
+  [[nodiscard]] virtual bool done() const = 0;
+};
+[[nodiscard]] std::unique_ptr<Backup> backup_of(std::shared_ptr<const storage::Reader> state,
+                                                std::unique_ptr<storage::Inspection> inspection);
+
 // Each `done` is called once, possibly before the call returns.
 class Backend {
  public:
   using Answered = std::move_only_function<void(replica::Outcome<models::redis::Result>)>;
   using Changed = std::function<void(std::expected<void, std::string>)>;
-  using BackupBegun = std::move_only_function<void(replica::Outcome<std::unique_ptr<storage::BackupWriter>>)>;
+  using BackupBegun = std::move_only_function<void(replica::Outcome<std::unique_ptr<Backup>>)>;
 
   Backend() = default;
   Backend(const Backend&) = delete;

@@ -131,6 +131,7 @@ void Conversation::hear(std::string_view& input) {
     } else {
       const std::size_t most = logged_in_ ? port_.settings.max_request_bytes : stranger_bytes;
       const Read read = reader_.read(input, most);
+      pipelined_ = !input.empty();
       if (read == Read::command) dispatch();
       if (read == Read::too_large && !logged_in_) refuse("NOAUTH Authentication required.");
       if (read == Read::too_large && logged_in_)
@@ -156,6 +157,7 @@ void Conversation::dispatch() {
     const auto all = own_commands();
     const auto own = std::ranges::find_if(all, [&words](const Own& each) { return is(words[0], each.name); });
     if (!admits(own == all.end() ? nullptr : &*own, words)) return;
+    if (refuses_to_merge(*own, own->has(in_transaction) && !own->has(before_login))) return;
     if (transaction_ && !own->has(in_transaction))
       return refuse("ERR Command not allowed inside a transaction. Send it before MULTI");
     if (own->has(after_others)) {
@@ -166,6 +168,7 @@ void Conversation::dispatch() {
     return;
   }
   if (!admits(spec, words)) return;
+  if (refuses_to_merge(*spec, port_.settings.merges && needs_log(*spec, words))) return;
   if (transaction_) return add_to_transaction(spec->flags);
   if (spec->name == "unwatch") watching_ = {};
   if (spec->handler.stateless != nullptr) return spec->handler.stateless(words, reply_);
@@ -186,6 +189,21 @@ bool Conversation::admits(const Signature* command, Words words) {
   return false;
 }
 
+// A client that has sent a transaction at one go does not expect its commands to be run one by one.
+bool Conversation::refuses_to_merge(const Signature& command, bool needs_log) {
+  if (!port_.settings.merges || command.has(before_login) || !(needs_log || transaction_)) return false;
+  const bool with_options = command.name == "set" || command.name == "delex";
+  reply_.error(fmt::format(
+      "{} can not be atomic under gossip, where both sides of a partition take writes. Use a keyspace with "
+      "protocol raft for it",
+      transaction_
+          ? std::string(command.name == "exec" ? "EXECABORT" : "ERR") + " a transaction"
+          : fmt::format("ERR '{}'{}", command.name, with_options ? " with a condition or GET" : "")));
+  if (command.name == "multi" && pipelined_) transaction_ = Transaction();
+  if (command.name == "exec" || command.name == "discard") transaction_.reset();
+  return true;
+}
+
 void Conversation::refuse(std::string_view error) {
   reply_.error(error);
   if (transaction_) transaction_->refused = true;
@@ -199,6 +217,8 @@ void Conversation::enqueue(Request request, unsigned flags, std::size_t bytes) {
 // Reads go through the log with the writes around them, unless they are slow: every node would do them.
 void Conversation::submit() {
   models::redis::Batch batch = port_.new_batch();
+  batch.r = r_;
+  batch.w = w_;
   batch.requests.reserve(std::min(queue_.size(), requests_of_a_batch));
   constexpr unsigned apart = flag::writes | flag::slow;
   unsigned flags = 0;

@@ -67,8 +67,8 @@ class Conversation final : public http::Session {
     std::size_t bytes = 0;
     bool failed = false;  // a WATCH, so EXEC can not know that nothing has changed
   };
-  struct Backup {
-    std::unique_ptr<storage::BackupWriter> writer;
+  struct Saving {
+    std::unique_ptr<Backup> writer;
     storage::Sha256 checksum = {};
   };
 
@@ -79,6 +79,7 @@ class Conversation final : public http::Session {
   [[nodiscard]] bool crowded() const;
   void dispatch();
   [[nodiscard]] bool admits(const Signature* command, Words words);
+  [[nodiscard]] bool refuses_to_merge(const Signature& command, bool needs_log);
   void refuse(std::string_view error);
   void enqueue(Request request, unsigned flags, std::size_t bytes);
   void submit();
@@ -117,6 +118,7 @@ class Conversation final : public http::Session {
   // administration.cc
   void administer(Words words);
   void ask_for(const Change& change);
+  void quorum(Words words);
   void begin_backup();
   void send_backup();
   void end_backup();
@@ -145,15 +147,18 @@ class Conversation final : public http::Session {
   bool input_ended_ = false;
   bool ended_ = false;  // no more commands are heard
   bool advancing_ = false;
+  bool pipelined_ = false;  // more has come behind the command that is being heard
 
   bool logged_in_;
   std::uint8_t database_ = 0;
+  std::uint8_t r_ = 0;  // see Batch
+  std::uint8_t w_ = 0;
   std::string name_;
   std::string library_;
   std::string library_version_;
   std::optional<Transaction> transaction_;
   Watching watching_;
-  std::unique_ptr<Backup> backup_;
+  std::unique_ptr<Saving> backup_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

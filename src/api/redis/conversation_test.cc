@@ -66,6 +66,17 @@ TEST(RedisConversation, WhatIsTooLargeIsRefusedAndTheConnectionGoesOn) {
   EXPECT_EQ(client.say("exists a\n"), ":0\r\n");
 }
 
+TEST(RedisConversation, ATransactionIsBoundedWithItsWatchedKeys) {
+  TestClient client({.password = "", .max_request_bytes = 1024});
+  const std::string set = "set k " + std::string(400, 'v') + "\n";
+  EXPECT_THAT(client.say("multi\n" + repeated(set, 2) + "exec\n"), EndsWith("*2\r\n+OK\r\n+OK\r\n"));
+  for (const std::string& too_much : {"multi\n" + set, "watch " + std::string(400, 'w') + "\nmulti\n"}) {
+    const std::string replies = client.say("del k\n" + too_much + repeated(set, 2) + "exec\nexists k\n");
+    EXPECT_THAT(replies, HasSubstr("a transaction may have at most 1024 bytes"));
+    EXPECT_THAT(replies, EndsWith("because of previous errors.\r\n:0\r\n"));
+  }
+}
+
 TEST(RedisConversation, AClientThatDoesNotReadIsNotHeardUntilItDoes) {
   http::Limits limits;
   limits.max_queued_output = 10'000;

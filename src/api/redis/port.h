@@ -22,6 +22,7 @@ struct Settings {
   std::uint32_t max_request_bytes = 3U << 19U;
   std::uint64_t quota = 0;
   std::uint16_t port = 0;  // for INFO
+  bool merges = false;     // under gossip: what needs a log is refused
 };
 
 // As a handler it only holds the listeners' counts of bytes. No request reaches it.

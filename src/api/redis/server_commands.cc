@@ -24,10 +24,12 @@ std::string databases_text(const models::redis::State& state) {
 }
 
 std::string standing_text(const Standing& standing, const models::redis::State& state) {
+  std::string figures;
+  for (const auto& [name, value] : standing.figures) figures += fmt::format("{}:{}\r\n", name, value);
   return fmt::format(
-      "keyspace:{}\r\nprotocol:{}\r\nmember:{}\r\nleader:{}\r\nterm:{}\r\napplied:{}\r\nrevision:{}\r\n",
+      "keyspace:{}\r\nprotocol:{}\r\nmember:{}\r\nleader:{}\r\nterm:{}\r\napplied:{}\r\nrevision:{}\r\n{}",
       standing.keyspace, standing.protocol, standing.self, standing.leader, standing.term, standing.applied,
-      state.revision);
+      state.revision, figures);
 }
 
 // Every node takes writes, so each calls itself a master.

@@ -28,7 +28,7 @@ class TestBackend final : public Backend {
   [[nodiscard]] Standing standing() const override { return {}; }
   void change(const Change&, Changed done) override { done(std::unexpected("it has no members")); }
   void begin_backup(BackupBegun done) override {
-    done(std::make_unique<storage::BackupWriter>(redis.engine->snapshot(), redis.model.inspection()));
+    done(backup_of(redis.engine->snapshot(), redis.model.inspection()));
   }
 
   void answer(std::optional<replica::Failure> failure = {}) {

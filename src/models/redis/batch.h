@@ -48,6 +48,9 @@ struct Batch {
   std::uint64_t seed = 0;    // for SPOP and its like
   std::uint64_t quota = 0;   // a state of so many bytes takes no more; 0: no bound
   std::uint32_t longest_string = 3U << 19U;
+  // Under gossip: the connection's quorums. 0: the keyspace's. They go into no log.
+  std::uint8_t r = 0;
+  std::uint8_t w = 0;
 };
 BOOST_DESCRIBE_STRUCT(Batch, (), (requests, unix_ms, seed, quota, longest_string))
 

@@ -65,15 +65,20 @@ std::optional<Decimal> Decimal::of(std::string_view word) {
 }
 
 std::optional<std::string> Decimal::plus(const Decimal& other) const {
+  constexpr Units too_much = Units{10'000'000'000'000'000'000U} * 1'000'000'000'000'000'000;
   const Units sum = units_ + other.units_;
+  if (too_large_ || other.too_large_ || sum >= too_much || sum <= -too_much) return std::nullopt;
+  return text_of(sum);
+}
+
+std::string Decimal::text_of(Units units) {
   std::string text;
-  for (Units left = sum < 0 ? -sum : sum; left != 0 || std::ssize(text) <= decimal_places; left /= 10)
-    text.insert(text.begin(), static_cast<char>('0' + left % 10));
-  if (too_large_ || other.too_large_ || std::ssize(text) > decimal_digits) return std::nullopt;
+  for (Units left = units; left != 0 || std::ssize(text) <= decimal_places; left /= 10)
+    text.insert(text.begin(), static_cast<char>('0' + (units < 0 ? -(left % 10) : left % 10)));
   text.insert(text.end() - decimal_places, '.');
   text.erase(text.find_last_not_of('0') + 1);
   if (text.ends_with('.')) text.pop_back();
-  return sum < 0 ? '-' + text : text;
+  return units < 0 ? '-' + text : text;
 }
 
 }  // namespace quorate::models::redis

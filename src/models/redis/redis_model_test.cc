@@ -156,6 +156,15 @@ TEST(RedisModel, AFullKeyspaceTakesOnlyWhatMakesRoom) {
   EXPECT_EQ(redis.say({"sadd", "s", "m"}), ":1\r\n");
 }
 
+TEST(RedisModel, ATransactionWritesAtMost128MiB) {
+  TestModel redis;
+  const std::string replies = redis.run(transaction_of(std::vector<Line>(130, {"setrange", "k", "1048575", "v"})));
+  std::string expected = "*130\r\n";
+  for (int i = 0; i < 130; ++i)
+    expected += i < 128 ? ":1048576\r\n" : "-ERR the transaction has written 128 MiB, and writes no more\r\n";
+  EXPECT_EQ(replies, expected);
+}
+
 TEST(RedisModel, RepliesAreBounded) {
   TestModel redis;
   redis.say({"setrange", "k", "1100000", "v"});

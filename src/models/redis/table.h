@@ -22,6 +22,13 @@ inline constexpr unsigned reads = 1U;
 inline constexpr unsigned writes = 2U;
 inline constexpr unsigned grows = 4U;  // refused when the quota is reached
 inline constexpr unsigned slow = 8U;   // a read that may cost more than its answer: kept out of the log
+// Where values merge (src/eventual).
+inline constexpr unsigned atomic = 1U << 8U;   // it means nothing unless all nodes agree on an order
+inline constexpr unsigned assigns = 1U << 9U;  // a whole string
+inline constexpr unsigned counts = 1U << 10U;  // it adds to a number
+inline constexpr unsigned names = 1U << 11U;   // the members that it touches
+inline constexpr unsigned lists = 1U << 12U;   // it needs all members
+inline constexpr unsigned walks = 1U << 13U;   // through all keys
 }  // namespace flag
 
 // What COMMAND tells.
@@ -55,6 +62,7 @@ struct Spec : Signature {
 };
 
 [[nodiscard]] std::span<const Spec> specs();
-[[nodiscard]] const Spec* find_spec(std::string_view name);  // in any case; null: there is none
+[[nodiscard]] const Spec* find_spec(std::string_view name);   // in any case; null: there is none
+[[nodiscard]] bool needs_log(const Spec& spec, Words words);  // it is atomic, or an option makes it so
 
 }  // namespace quorate::models::redis

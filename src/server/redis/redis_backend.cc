@@ -65,32 +65,32 @@ void RedisLogBackend::step() {
   step_soon();
 }
 
-api::redis::Standing RedisLogBackend::standing() const {
-  const auto its = standing_of(served_);
-  api::redis::Standing standing{served_.config.name,
-                                served_.keyspace.protocol_name(),
-                                served_.node.id().value,
+api::redis::Standing redis_standing(const Served& served) {
+  const auto its = standing_of(served);
+  api::redis::Standing standing{served.config.name,
+                                served.keyspace.protocol_name(),
+                                served.node.id().value,
                                 its.leader.value,
                                 its.term,
-                                served_.keyspace.replica().applied().value,
+                                served.keyspace.replica().applied().value,
                                 {}};
   for (const auto& server : its.servers)
     standing.members.push_back({server.id.value, server.address, server.voter});
   return standing;
 }
 
-void RedisLogBackend::change(const api::redis::Change& change, Changed done) {
+void change_redis(const Served& served, const api::redis::Change& change, api::redis::Backend::Changed done) {
   using Kind = api::redis::Change::Kind;
-  if (served_.managed()) {
+  if (served.managed()) {
     return done(
         std::unexpected("a pool runs this keyspace. Use quorate keyspace set, and quorate node drain"));
   }
   if (change.kind == Kind::protocol) {
-    return served_.node.change_protocol(
-        served_.keyspace, change.name,
+    return served.node.change_protocol(
+        served.keyspace, change.name,
         [done = std::move(done)](const auto& now) { now ? done({}) : done(std::unexpected(now.error())); });
   }
-  change_server(served_, {change.name, "", change.kind == Kind::remove, change.kind == Kind::voter},
+  change_server(served, {change.name, "", change.kind == Kind::remove, change.kind == Kind::voter},
                 [done = std::move(done)](std::expected<void, std::string> changed) {
                   if (!changed && changed.error().contains("voter=false"))
                     changed = std::unexpected("too few voters would answer after this change");
@@ -104,9 +104,8 @@ void RedisLogBackend::begin_backup(BackupBegun done) {
       [this, alive = alive_, done = std::move(done)](const replica::Outcome<Index>& outcome) mutable {
         if (!*alive) return;
         if (!outcome) return done(std::unexpected(outcome.error()));
-        done(std::make_unique<storage::BackupWriter>(
-            served_.keyspace.engine().snapshot(),
-            std::make_unique<replica::StateInspection>(model().inspection())));
+        done(api::redis::backup_of(served_.keyspace.engine().snapshot(),
+                                   std::make_unique<replica::StateInspection>(model().inspection())));
       });
 }
 

@@ -10,6 +10,10 @@
 
 namespace quorate::server {
 
+// Of the keyspace's log, whatever that holds.
+[[nodiscard]] api::redis::Standing redis_standing(const Served& served);
+void change_redis(const Served& served, const api::redis::Change& change, api::redis::Backend::Changed done);
+
 class RedisLogBackend final : public api::redis::Backend {
  public:
   explicit RedisLogBackend(const Served& served) : served_(served) {}
@@ -18,8 +22,10 @@ class RedisLogBackend final : public api::redis::Backend {
   void write(models::redis::Batch batch, Answered done) override;
   void read(models::redis::Batch batch, Answered done) override;
   [[nodiscard]] const models::redis::State& state() const override { return model().state(); }
-  [[nodiscard]] api::redis::Standing standing() const override;
-  void change(const api::redis::Change& change, Changed done) override;
+  [[nodiscard]] api::redis::Standing standing() const override { return redis_standing(served_); }
+  void change(const api::redis::Change& change, Changed done) override {
+    change_redis(served_, change, std::move(done));
+  }
   void begin_backup(BackupBegun done) override;
 
  private:

@@ -3,6 +3,8 @@
 #include <fstream>
 #include <utility>
 
+#include <spdlog/spdlog.h>
+
 #include "api/etcd/metrics.h"
 #include "api/redis/port.h"
 #include "server/listeners.h"
@@ -38,9 +40,10 @@ http::Limits redis_limits(const Served& served, const Redis& redis) {
 
 class RedisKeyspace final : public Service {
  public:
-  explicit RedisKeyspace(const Served& served)
+  RedisKeyspace(const Served& served, const MakeRedisBackend& backend, std::function<bool()> serves)
       : served_(served),
-        backend_(served_),
+        serves_(std::move(serves)),
+        backend_(backend(served_)),
         pages_(served_, [this](std::string& out) { write_metrics(out); }),
         listeners_(served) {}
 
@@ -52,9 +55,9 @@ class RedisKeyspace final : public Service {
       return std::unexpected("keyspace '" + config.name + "': redis.password_file: " +
                              one_line(redis.password_file) + " " + password.error());
     }
-    port_.emplace(backend_, api::redis::Settings{std::move(*password),
-                                                 static_cast<std::uint32_t>(config.max_request_bytes),
-                                                 config.quota, config.listen.front().port});
+    port_.emplace(*backend_, api::redis::Settings{
+                                 std::move(*password), static_cast<std::uint32_t>(config.max_request_bytes),
+                                 config.quota, config.listen.front().port, serves_ != nullptr});
     port_->backlog->limit = served_.answer_bytes;
     auto opened = listeners_.open_tls({});
     for (const auto& address : config.listen) {
@@ -65,8 +68,20 @@ class RedisKeyspace final : public Service {
     return opened ? pages_.listen(listeners_) : opened;
   }
 
-  void start(std::function<void()> ready) override { listeners_.await_leader(std::move(ready)); }
-  void shutdown(std::function<void()> done) override { listeners_.shutdown(std::move(done)); }
+  void start(std::function<void()> ready) override {
+    if (!serves_) return listeners_.await_leader(std::move(ready));
+    ready_timer_.expires_after(10ms);
+    ready_timer_.async_wait([this, ready = std::move(ready)](boost::system::error_code cancelled) mutable {
+      if (cancelled) return;
+      if (!serves_()) return start(std::move(ready));
+      spdlog::info("keyspace {}: ready to serve client requests", served_.config.name);
+      ready();
+    });
+  }
+  void shutdown(std::function<void()> done) override {
+    ready_timer_.cancel();
+    listeners_.shutdown(std::move(done));
+  }
   runtime::Keyspace& keyspace() override { return served_.keyspace; }
 
  private:
@@ -76,9 +91,10 @@ class RedisKeyspace final : public Service {
                               name.ends_with("_total") ? "counter" : "gauge", help,
                               static_cast<double>(value));
     };
-    const models::redis::State& state = backend_.state();
-    put("keys", "Keys in all databases.", state.keys());
-    put("expiring_keys", "Keys with a time to live.", state.starting + state.due);
+    const models::redis::State& state = backend_->state();
+    if (!serves_) put("keys", "Keys in all databases.", state.keys());
+    if (!serves_) put("expiring_keys", "Keys with a time to live.", state.starting + state.due);
+    for (const auto& [name, value] : backend_->standing().figures) put(name, "As INFO tells it.", value);
     put("bytes", "Bytes of keys and values, which the quota bounds.", state.bytes);
     put("quota_bytes", "The quota; 0: none.", served_.config.quota);
     put("connections", "Connections of clients that have sent something.", port_->conversations.size());
@@ -89,7 +105,9 @@ class RedisKeyspace final : public Service {
   }
 
   const Served served_;
-  RedisLogBackend backend_;
+  std::function<bool()> serves_;  // null under a log protocol
+  boost::asio::steady_timer ready_timer_{served_.io()};
+  std::unique_ptr<api::redis::Backend> backend_;
   std::optional<api::redis::Port> port_;
   MemberPages pages_;
   Listeners listeners_;
@@ -101,6 +119,14 @@ std::unique_ptr<models::Model> make_redis_model(std::uint64_t) {
   return std::make_unique<models::redis::RedisModel>();
 }
 
-std::unique_ptr<Service> serve_redis(const Served& served) { return std::make_unique<RedisKeyspace>(served); }
+std::unique_ptr<Service> serve_redis(const Served& served) {
+  return serve_redis_by(
+      served, [](const Served& lasting) { return std::make_unique<RedisLogBackend>(lasting); }, nullptr);
+}
+
+std::unique_ptr<Service> serve_redis_by(const Served& served, const MakeRedisBackend& backend,
+                                        std::function<bool()> serves) {
+  return std::make_unique<RedisKeyspace>(served, backend, std::move(serves));
+}
 
 }  // namespace quorate::server

@@ -1,0 +1,169 @@
+#!/usr/bin/env python3
+"""A keyspace by gossip, as Redis's clients and its operators meet it."""
+import os
+import shutil
+import signal
+import sys
+import tempfile
+import urllib.request
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+from cluster import QUORATE, ROOT, alive, free_port, run, wait_for
+from pool import PATIENT, Pool
+from resp import Client, Node, Refused, dev_cluster, tool
+
+import redis  # isort: skip
+
+GOSSIP = 'protocol = "gossip"\n' + PATIENT
+
+
+@contextmanager
+def running(nodes: list[Node]) -> Iterator[None]:
+    with ExitStack() as stack:
+        for node in nodes:
+            stack.enter_context(node)
+        yield
+
+
+def founders(folder: str, count: int, options: str = '') -> list[Node]:
+    os.makedirs(folder, exist_ok=True)
+    ports = [free_port() for _ in range(count)]
+    peers = ', '.join(f'"{n}=127.0.0.1:{port}"' for n, port in enumerate(ports, 1))
+    nodes = [Node(folder, f'n{n}', GOSSIP + options, f'id = {n}\npeers = [{peers}]') for n in range(1, count + 1)]
+    for node, port in zip(nodes, ports, strict=True):
+        node.peer = port
+    return nodes
+
+
+def figures(nodes: list[Node], name: str) -> list[int]:
+    return [int(Client(node.port).info()[name]) for node in nodes]
+
+
+def fill(port: int, keys: int) -> None:
+    assert Client(port)('mset', *(word for i in range(keys) for word in (f'key:{i}', i))) == 'OK'
+
+
+def clients_work_and_one_node_of_three_takes_writes() -> None:
+    with dev_cluster('--protocol', 'gossip') as (cluster, ports):
+        rates = tool('redis-benchmark', '-p', ports[0], '-n', 200, '-c', 5, '-P', 4, '-r', 50, '--csv', '-t',
+                     'ping,set,get,incr,sadd,hset,mset')
+        assert len(rates.splitlines()) == 9 and 'WARN' not in rates, rates
+        fill(ports[1], 300)
+        assert len(set(tool('redis-cli', '-p', ports[2], '--scan', '--pattern', 'key:[1-9]*').split())) == 299
+        library = redis.Redis(port=ports[1], db=3, decode_responses=True)
+        assert library.pipeline(False).set('n', 1, ex=3600).incrbyfloat('n', 0.1).sadd('s', *range(500)).execute() == [True, 1.1, 500]
+        assert len(set(library.sscan_iter('s', count=200))) == 500 and library.dbsize() == 2
+        client = Client(ports[0])
+        for line in (('set', 'k', 'v', 'nx'), ('multi',), ('watch', 'k'), ('append', 'k', 'v')):
+            assert 'protocol raft' in client.refusal(*line)
+        client.send(['multi'], ['set', 'half', 1], ['exec'])
+        assert [client.typed()[0] for _ in range(3)] == ['-'] * 3 and client('exists', 'half') == 0
+        assert client('quorate', 'quorum') == [3, 2, 2] and 'from 1 to N' in client.refusal('quorate', 'quorum', 4, 1)
+        for node in cluster.nodes[1:]:
+            os.kill(node['pid'], signal.SIGKILL)
+        wait_for('their end', lambda: not any(alive(node['pid']) for node in cluster.nodes[1:]))
+        assert client.refusal('incr', 'alone').startswith('CLUSTERDOWN')
+        assert [client('quorate', 'quorum', 1, 1), client('incr', 'alone'), client('get', 'alone')] == ['OK', 1, '1']
+
+
+@contextmanager
+def counting(connect: Callable[[], Client]) -> Iterator[None]:
+    """Raises a counter until the block ends. Then each increment that was acknowledged must be in it, once."""
+    acknowledged, unknown, over = 0, 0, False
+
+    def count() -> None:
+        nonlocal acknowledged, unknown
+        while not over:
+            try:
+                connect()('incr', 'count')
+                acknowledged += 1
+            except (OSError, Refused):
+                unknown += 1
+            os.sched_yield()
+    with ThreadPoolExecutor(1) as thread:
+        counter = thread.submit(count)
+        try:
+            yield
+        finally:
+            over = True
+        counter.result()
+    wait_for('all increments', lambda: 0 < acknowledged <= int(connect()('get', 'count')) <= acknowledged + unknown)
+
+
+def a_member_joins_and_another_leaves_while_it_serves() -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        nodes = founders(folder, 3, '[keyspace.options]\nn = 2')
+        new = Node(folder, 'n4', GOSSIP + '[keyspace.options]\nn = 2',
+                   f'name = "n4"\njoin = true\nlisten = "127.0.0.1:PEER"\npeers = "1=127.0.0.1:{nodes[0].peer}"')
+        with running(nodes[:2]), ExitStack() as stack:
+            stack.callback(nodes[2].__enter__().process.kill)
+            client, counter = Client(nodes[0].port), Client(nodes[1].port)
+            wait_for('its admission', lambda: client('quorate', 'learner', f'127.0.0.1:{new.peer}'))
+            fill(nodes[0].port, 300)
+            with new, counting(lambda: counter):
+                wait_for('its share', lambda: f'{new.peer} learner owning' in client('quorate', 'members'), 60)
+                wait_for('a removal', lambda: client('quorate', 'remove', f'127.0.0.1:{nodes[2].peer}'))
+                assert nodes[2].process.wait(90) == 3
+                wait_for('two copies', lambda: sum(figures([*nodes[:2], new], 'rows')) == 2 * 301, 60)
+                assert Client(new.port)('mget', *(f'key:{i}' for i in range(300))) == [str(i) for i in range(300)]
+
+
+def a_lost_state_comes_back_and_a_backup_is_restored() -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        nodes = founders(folder, 3, 'flush_after_entries = 100')
+        metrics = free_port()
+        nodes[2].config.write_text(nodes[2].config.read_text() + f'listen_metrics = "127.0.0.1:{metrics}"\n')
+        with running(nodes[:2]):
+            with nodes[2]:
+                client = Client(nodes[2].port)
+                for i in range(150):
+                    assert client('hincrby', f'h{i % 50}', 'n', 1) == i // 50 + 1
+                wait_for('a flush, behind which the log is cut', lambda: b'quorate_state_flush_duration_seconds_count 0' not in
+                         urllib.request.urlopen(f'http://127.0.0.1:{metrics}/metrics').read(), 60)
+                assert client('del', 'h0') == 1
+            shutil.rmtree(Path(folder, 'n3/state/default.data'))
+            with nodes[2]:
+                assert Client(nodes[2].port)('hincrby', 'h1', 'n', 1) == 4 and 'REPAIR' in nodes[2].log.read_text()
+                wait_for('its data', lambda: figures(nodes, 'whole') == [1] * 3, 60)
+                wait_for('no tombstone', lambda: figures(nodes, 'rows') == [49] * 3, 90)
+                tool(QUORATE, 'snapshot', 'save', folder + '/backup', '--model', 'redis', '--command-timeout', '60s',
+                     '--endpoints', f'127.0.0.1:{nodes[0].port}')
+        assert '"totalKey":49' in tool(QUORATE, 'snapshot', 'status', folder + '/backup', '--json')
+        restored = founders(folder + '/new', 2, '[keyspace.options]\nn = 1')
+        for node in restored:
+            tool(QUORATE, 'snapshot', 'restore', folder + '/backup', '--config', node.config)
+        with running(restored):
+            assert Client(restored[0].port)('hincrby', 'h1', 'n', 1) == 5
+            wait_for('one copy', lambda: sum(figures(restored, 'rows')) == 49, 60)
+        fails = ('sh', '-c', '! "$0" "$@"', QUORATE)
+        assert 'fits the protocol gossip' in tool(*fails, 'snapshot', 'restore', folder + '/backup', '--config', Node(folder, 'r').config)
+        assert 'at most n' in tool(*fails, 'serve', '--config', Node(folder, 'w', GOSSIP + 'options.w = 4').config)
+        nodes[0].config.write_text(nodes[0].config.read_text().replace('"gossip"', '"raft"'))
+        assert 'neither can become the other' in tool(*fails, 'serve', '--config', nodes[0].config)
+
+
+def a_pool_places_and_moves_it() -> None:
+    with tempfile.TemporaryDirectory() as folder, Pool(folder) as pool:
+        port = pool.create('carts', '--model', 'redis', '--protocol', 'gossip', '--replicas', '2', '--set', 'options.n=1')
+        first = pool.places()['carts'][0]
+        wait_for('a write', lambda: Client(port, pool[first].host)('mset', *(word for i in range(100) for word in (i, i))))
+        pool.join('n4')
+        pool.do('node', 'drain', first)
+        assert first not in pool.places()['carts']
+        wait_for('its seat to go', lambda: not any(name.endswith('.data') for name in pool[first].seats()))
+        for node in pool.running():
+            wait_for(f'all keys at {node.name}', lambda: Client(port, node.host)('dbsize') == 100)
+
+
+def both_sides_of_cap_are_shown() -> None:
+    shown = tool(Path(ROOT, 'examples/cap/run'))
+    assert 'raft kept 2 of 2 acknowledged writes' in shown and 'gossip kept 4 of 4 acknowledged writes' in shown, shown
+
+
+if __name__ == '__main__':
+    tests = [clients_work_and_one_node_of_three_takes_writes, a_member_joins_and_another_leaves_while_it_serves,
+             a_lost_state_comes_back_and_a_backup_is_restored, a_pool_places_and_moves_it, both_sides_of_cap_are_shown]
+    sys.exit(run([test for test in tests if all(word in test.__name__ for word in sys.argv[1:])]))
