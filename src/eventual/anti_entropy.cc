@@ -42,7 +42,8 @@ void AntiEntropy::tend() {
 }
 
 std::uint64_t AntiEntropy::sum(const Pass& pass, std::uint32_t level, std::uint32_t index) const {
-  if (level >= range_level) return level > range_level || pass.shared[index] ? site_->store.sum(level, index) : 0;
+  if (level >= range_level)
+    return level > range_level || pass.shared[index] ? site_->store.sum(level, index) : 0;
   std::uint64_t total = 0;
   for (std::uint32_t child = 0; child < tree_fanout; ++child)
     total += sum(pass, level + 1, index * tree_fanout + child);
@@ -104,7 +105,8 @@ void AntiEntropy::send(NodeId member, Pass& pass) {
 
 void AntiEntropy::on(NodeId from, const Compare& compare) {
   const auto pass = passes_.find(from);
-  if (pass == passes_.end() || compare.level > leaf_level || compare.nodes.size() > nodes_of_a_question) return;
+  if (pass == passes_.end() || compare.level > leaf_level || compare.nodes.size() > nodes_of_a_question)
+    return;
   Compared answer{compare.id};
   const auto at = compare.level == leaf_level && !compare.nodes.empty() ? site_->store.cursor() : nullptr;
   std::size_t bytes = 0;
@@ -140,7 +142,8 @@ void AntiEntropy::on(NodeId from, const Compared& compared) {
     pass.theirs = {compared.hashes.begin(), compared.hashes.end()};
   }
   for (std::size_t i = 0; level != leaf_level && i < compared.hashes.size(); ++i) {
-    const auto child = static_cast<std::uint32_t>(question.nodes[i / tree_fanout] * tree_fanout + i % tree_fanout);
+    const auto child =
+        static_cast<std::uint32_t>(question.nodes[i / tree_fanout] * tree_fanout + i % tree_fanout);
     const std::uint64_t own = sum(pass, level + 1, child);
     if (own != 0 && own != compared.hashes[i]) pass.differing[level + 1].push_back(child);
   }
@@ -151,7 +154,8 @@ void AntiEntropy::on(NodeId from, const Stored& stored) {
   const auto found = passes_.find(from);
   if (found == passes_.end()) return;
   Pass& pass = found->second;
-  if (stored.tag.id == pass.question.id && pass.unconfirmed.erase(stored.tag.item) != 0 && pass.unconfirmed.empty())
+  if (stored.tag.id == pass.question.id && pass.unconfirmed.erase(stored.tag.item) != 0 &&
+      pass.unconfirmed.empty())
     step(from, pass);
 }
 

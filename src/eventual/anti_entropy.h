@@ -1,6 +1,6 @@
-// Brings each other member the rows that it lacks, of the ranges that both hold. A *pass* goes down the Merkle
-// tree where the sums differ, so its cost follows the difference and not the store. When it ends, the other
-// has on its disk all that this member had when it began.
+// Brings each other member the rows that it lacks, of the ranges that both hold. A *pass* goes down the
+// Merkle tree where the sums differ, so its cost follows the difference and not the store. When it ends, the
+// other has on its disk all that this member had when it began.
 #pragma once
 
 #include <cstdint>

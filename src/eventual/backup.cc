@@ -34,7 +34,9 @@ class Backup::Rows final : public storage::Reader {
   Rows() { of(table::meta).emplace_back(backup_mark, Bytes()); }
   Queue& of(storage::Table table) const { return tables_[static_cast<std::size_t>(table)]; }
 
-  bool get(storage::Table /*table*/, std::string_view /*key*/, std::string& /*value*/) const override { return false; }
+  bool get(storage::Table /*table*/, std::string_view /*key*/, std::string& /*value*/) const override {
+    return false;
+  }
   [[nodiscard]] std::unique_ptr<storage::Cursor> cursor(storage::Table table) const override {
     return std::make_unique<QueueCursor>(of(table));
   }
@@ -45,7 +47,8 @@ class Backup::Rows final : public storage::Reader {
 
 Backup::Backup(Walker& walker) : walker_(&walker), rows_(std::make_shared<Rows>()), writer_(rows_) {}
 
-// The writer takes an empty queue for the end of the table. So it gets one row at a time, until the last page.
+// The writer takes an empty queue for the end of the table. So it gets one row at a time, until the last
+// page.
 void Backup::next(Piece done) {
   walker_->read({.from = place_}, [this, alive = std::weak_ptr(alive_), done = std::move(done)](
                                       std::span<Access> keys, std::optional<std::uint64_t> next) mutable {
@@ -67,22 +70,26 @@ void Backup::next(Piece done) {
   });
 }
 
-bool marks_backup(storage::Table table, std::string_view key) { return table == table::meta && key == backup_mark; }
+bool marks_backup(storage::Table table, std::string_view key) {
+  return table == table::meta && key == backup_mark;
+}
 
 std::expected<std::uint64_t, std::string> restore(const std::string& file, storage::Engine& state) {
   Store store(state, [&state](const storage::Batch& batch) { state.write(batch); }, 0);
   std::string flaw;
   std::uint64_t flushed = 0;
-  const auto read = storage::read_backup(file, [&](storage::Table table, std::string_view key, std::string_view row) {
-    if (table != table::rows || !flaw.empty()) return;
-    const auto value = value_in(Bytes::copy(row));
-    if (!value || key.size() < key_head_bytes) return void(flaw = file + ": one of its rows can not be read");
-    store.merge(key, *value, 0);
-    if (store.totals().bytes - flushed < bytes_between_flushes) return;
-    flushed = store.totals().bytes;
-    store.commit();
-    if (const auto written = state.flush(); !written) flaw = written.error().what;
-  });
+  const auto read =
+      storage::read_backup(file, [&](storage::Table table, std::string_view key, std::string_view row) {
+        if (table != table::rows || !flaw.empty()) return;
+        const auto value = value_in(Bytes::copy(row));
+        if (!value || key.size() < key_head_bytes)
+          return void(flaw = file + ": one of its rows can not be read");
+        store.merge(key, *value, 0);
+        if (store.totals().bytes - flushed < bytes_between_flushes) return;
+        flushed = store.totals().bytes;
+        store.commit();
+        if (const auto written = state.flush(); !written) flaw = written.error().what;
+      });
   if (!read) return std::unexpected(read.error());
   if (!flaw.empty()) return std::unexpected(flaw);
   store.commit();

@@ -35,7 +35,9 @@ class Backup {
 };
 
 [[nodiscard]] bool marks_backup(storage::Table table, std::string_view key);  // no other model has this row
-// Into an empty state. Every founder gets all keys, and hands off those that it does not own. Tells how many there are.
-[[nodiscard]] std::expected<std::uint64_t, std::string> restore(const std::string& file, storage::Engine& state);
+// Into an empty state. Every founder gets all keys, and hands off those that it does not own. Tells how many
+// there are.
+[[nodiscard]] std::expected<std::uint64_t, std::string> restore(const std::string& file,
+                                                                storage::Engine& state);
 
 }  // namespace quorate::eventual

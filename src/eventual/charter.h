@@ -33,9 +33,9 @@ struct Layout {
 BOOST_DESCRIBE_STRUCT(Layout, (), (copies, hosts))
 
 struct Charter {
-  std::uint64_t version = 0;  // 0: as the founders are configured
-  Layout current{};           // reads go there; it may name a member that was dropped
-  Layout next{};              // writes go there too
+  std::uint64_t version = 0;      // 0: as the founders are configured
+  Layout current{};               // reads go there; it may name a member that was dropped
+  Layout next{};                  // writes go there too
   std::vector<NodeId> members{};  // with those that leave, until they hold nothing
   std::vector<NodeId> former{};   // the latest
   friend bool operator==(const Charter&, const Charter&) = default;

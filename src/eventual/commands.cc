@@ -31,7 +31,8 @@ class Scratch {
     if (!shape.kind) return;
     redis::Key key = open(name);
     if (shape.ends_ms != 0)
-      key.record.expiry = store_.expiry_in(static_cast<std::uint64_t>(shape.ends_ms - unix_ms), shape.ends_ms);
+      key.record.expiry =
+          store_.expiry_in(static_cast<std::uint64_t>(shape.ends_ms - unix_ms), shape.ends_ms);
     if (shape.kind == Kind::string) {
       key.record.body = *text_of(slot_of(value, Kind::string, ""));
       return store_.save(key);
@@ -156,7 +157,8 @@ std::string execute(const Command& command, const redis::Batch& batch, std::span
 std::expected<Walk, std::string> walk_of(const Command& command) {
   Scratch scratch(command);
   const redis::Batch batch;
-  if (std::string reply = scratch.run(batch); reply.starts_with('-')) return std::unexpected(std::move(reply));
+  if (std::string reply = scratch.run(batch); reply.starts_with('-'))
+    return std::unexpected(std::move(reply));
   if (command.spec->name == "keys") return Walk{.pattern = command.words[1]};
   if (command.spec->name != "scan") return Walk();
   Rng unused(0);

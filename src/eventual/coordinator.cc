@@ -38,7 +38,6 @@ void Coordinator::run(std::vector<Access> keys, Quorum quorum, Step act, Step do
   go_on(operation);
 }
 
-
 void Coordinator::count_own_row(Operation& operation, std::size_t item) {
   Poll& poll = operation.polls[item];
   if (poll.has(site_->self)) return;
@@ -140,7 +139,8 @@ void Coordinator::on(NodeId from, const Stored& stored) {
   const std::string& key = operation.keys[item].key;
   const Range& range = site_->ring[range_of(key)];
   (among(range.owners, from) ? poll.owners : poll.others).push_back(from);
-  if (std::ranges::all_of(range.holders, [&](NodeId holder) { return poll.has(holder); })) release(key, poll.row);
+  if (std::ranges::all_of(range.holders, [&](NodeId holder) { return poll.has(holder); }))
+    release(key, poll.row);
   if (operation.phase == Phase::lingering) return;
   look_at(operation, item);
   go_on(operation);
@@ -272,7 +272,8 @@ void Coordinator::wake(Operation& operation) {
     if (!poll.open) continue;
     for (const NodeId member : poll.asked) {
       if (poll.has(member)) continue;
-      operation.late ? peers_->missed(member, operation.asked_at) : peers_->lags(member, now - operation.asked_at);
+      operation.late ? peers_->missed(member, operation.asked_at)
+                     : peers_->lags(member, now - operation.asked_at);
     }
     if (operation.late) poll.asked.clear();
     look_at(operation, item);

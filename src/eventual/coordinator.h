@@ -22,7 +22,7 @@ namespace quorate::eventual {
 
 struct Access {
   std::string key;
-  bool writes = false;    // it need not wait for an owner
+  bool writes = false;  // it need not wait for an owner
   Seen seen{};
   bool readable = false;  // R have answered, and an owner is among them
   bool writable = false;  // so many have answered that a write may succeed
@@ -50,7 +50,7 @@ class Coordinator {
 
  private:
   enum class Phase : std::uint8_t { fetching, storing, lingering };
-  struct Poll {  // of one key
+  struct Poll {   // of one key
     Bytes row{};  // this member's: at first, and then as it was sent
     std::uint64_t hash = 0;
     Nodes asked{};

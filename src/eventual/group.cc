@@ -31,6 +31,11 @@ Group::Group(node::Node& node, node::Opened opened, Settings settings)
     : Stateful(node, without_old_rows(node, std::move(opened))), site_(node, *this, std::move(settings)) {}
 
 void Group::start() {
+  // A restored state is in no log. Its loss is noticed only behind a cut.
+  if (site_.store.totals().rows != 0 && site_.charter.version == 0) {
+    (void)write({});
+    checkpoint();
+  }
   follow_charter();
   site_.set_timer(Timer::tend, tend_at_ = site_.now());
 }
@@ -47,7 +52,8 @@ void Group::execute(models::redis::Batch batch, Requests::Answered done) {
 }
 
 bool Group::lets_go(NodeId member) {
-  if (!warden_.busy() && amended(site_.charter, Leave{member}) != site_.charter) warden_.propose(Leave{member});
+  if (!warden_.busy() && amended(site_.charter, Leave{member}) != site_.charter)
+    warden_.propose(Leave{member});
   return site_.charter.had(member);
 }
 
@@ -74,7 +80,8 @@ void Group::follow_charter() {
 // Whoever lags gets the charter, also a former member. Nothing else is taken from one that is no member.
 void Group::receive(NodeId from, const Bytes& bytes) {
   const auto frame = codec::decode<Frame>(bytes);
-  if (closed_ || !frame || frame->status.member == site_.self || node().node_of(frame->status.member) != from) return;
+  if (closed_ || !frame || frame->status.member == site_.self || node().node_of(frame->status.member) != from)
+    return;
   const Status& status = frame->status;
   for (const Message& message : frame->messages) {
     if (const auto* charter = std::get_if<Charter>(&message)) adopt(*charter);
@@ -85,7 +92,8 @@ void Group::receive(NodeId from, const Bytes& bytes) {
   peers_.heard(status);
   site_.clock.see(status.time, site_.settings.unix_us());
   if (!rounds_.hear(status)) return;
-  for (const Message& message : frame->messages) handle(status.member, message, status.charter == site_.charter_hash);
+  for (const Message& message : frame->messages)
+    handle(status.member, message, status.charter == site_.charter_hash);
 }
 
 void Group::handle(NodeId from, const Message& message, bool same_charter) {

@@ -1,5 +1,5 @@
-// One member of a keyspace by gossip, after Dynamo. It has no I/O: the server and `quorate sim gossip` run the
-// same code. docs/design/gossip.md tells how its parts fit.
+// One member of a keyspace by gossip, after Dynamo. It has no I/O: the server and `quorate sim gossip` run
+// the same code. docs/design/gossip.md tells how its parts fit.
 #pragma once
 
 #include <memory>
@@ -19,7 +19,9 @@ class Group final : public node::Stateful {
 
   // What is under way when the group closes gets no answer.
   void execute(models::redis::Batch batch, Requests::Answered done);
-  void leave(NodeId member, std::move_only_function<void(bool)> done) { warden_.propose(Leave{member}, std::move(done)); }
+  void leave(NodeId member, std::move_only_function<void(bool)> done) {
+    warden_.propose(Leave{member}, std::move(done));
+  }
   [[nodiscard]] Walker& walker() { return walker_; }
 
   // To look at.

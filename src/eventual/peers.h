@@ -33,15 +33,15 @@ class Peers {
   void follow_charter();  // the first call with this member in it starts the gossip
   void heard(const Status& status);
   void on(NodeId from, const Gossip& gossip) { step(Receive<Bytes>{from, gossip.message}); }
-  void timer(TimerId id);      // from Timer::first_of_gossip on
-  void tend(Duration late);    // that was so much later than it was due
+  void timer(TimerId id);    // from Timer::first_of_gossip on
+  void tend(Duration late);  // that was so much later than it was due
 
   void answered(NodeId member, Duration after);
   void lags(NodeId member, Duration by);
   void missed(NodeId member, Instant asked);
 
   [[nodiscard]] bool reachable(NodeId member) const;
-  [[nodiscard]] Duration delay(NodeId member) const;  // to be expected of an answer
+  [[nodiscard]] Duration delay(NodeId member) const;                          // to be expected of an answer
   [[nodiscard]] const std::map<NodeId, Peer>& all() const { return peers_; }  // but for this member
   [[nodiscard]] const Load& own_load() const { return load_; }
 

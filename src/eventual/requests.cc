@@ -21,7 +21,8 @@ constexpr std::size_t most_operations = 16'384;
 
 // Clients repeat a command after CLUSTERDOWN and TRYAGAIN by themselves, and not after other codes.
 constexpr std::string_view too_few_answer =
-    "-CLUSTERDOWN Too few nodes answer for this key. The command was not executed. QUORATE QUORUM 1 1 asks for "
+    "-CLUSTERDOWN Too few nodes answer for this key. The command was not executed. QUORATE QUORUM 1 1 asks "
+    "for "
     "fewer\r\n";
 constexpr std::string_view too_few_stored =
     "-UNCERTAIN Fewer than W nodes have stored the write in time. It may still take effect\r\n";
@@ -29,7 +30,9 @@ constexpr std::string_view not_in_the_ring =
     "-CLUSTERDOWN This node is not in the ring. The command was not executed\r\n";
 constexpr std::string_view overloaded = "-TRYAGAIN This node is overloaded. The command was not executed\r\n";
 
-Result one_reply(std::string_view text) { return {Bytes::copy(text), {static_cast<std::uint32_t>(text.size())}}; }
+Result one_reply(std::string_view text) {
+  return {Bytes::copy(text), {static_cast<std::uint32_t>(text.size())}};
+}
 
 std::string_view type_of(Kind kind) {
   return kind == Kind::string ? "string" : kind == Kind::field ? "hash" : "set";
@@ -108,7 +111,8 @@ void Requests::execute(Batch batch, Answered done) {
     return waiting_.push_back({std::move(batch), std::move(done), site_->now() + site_->settings.time_out});
   }
   if (coordinator_->under_way() >= most_operations) return done(one_reply(overloaded));
-  const bool full = site_->node.low_on_space() || (batch.quota != 0 && site_->store.totals().bytes >= batch.quota);
+  const bool full =
+      site_->node.low_on_space() || (batch.quota != 0 && site_->store.totals().bytes >= batch.quota);
   batch.quota = full ? 1 : 0;
   const Quorum quorum{batch.r, batch.w};
   auto job = std::make_unique<Keyed>(Keyed{std::move(batch), std::move(done)});
@@ -126,7 +130,8 @@ void Requests::execute(Batch batch, Answered done) {
     }
     job->commands.push_back(std::move(command));
   }
-  if (job->commands.empty()) return walk(std::make_unique<Walking>(Walking{std::move(job->batch), std::move(job->done)}));
+  if (job->commands.empty())
+    return walk(std::make_unique<Walking>(Walking{std::move(job->batch), std::move(job->done)}));
   Coordinator::Step acting = [this, its = job.get()](std::span<Access> seen) { act(*its, seen); };
   coordinator_->run(std::move(keys), quorum, std::move(acting),
                     [job = std::move(job)](std::span<Access> seen) { job->answer(seen); });
@@ -140,7 +145,8 @@ void Requests::act(Keyed& job, std::span<Access> keys) {
     bool answered = true;
     seen.clear();
     for (const std::size_t item : job.items[i]) {
-      answered = answered && (command.has(models::redis::flag::writes) ? keys[item].writable : keys[item].readable);
+      answered =
+          answered && (command.has(models::redis::flag::writes) ? keys[item].writable : keys[item].readable);
       seen.push_back(&keys[item].seen);
     }
     ++job.batch.seed;
@@ -167,15 +173,16 @@ void Requests::walk(std::unique_ptr<Walking> job) {
   job->page.rows = static_cast<std::uint32_t>(std::min<std::size_t>(job->walk.count, Walker::rows_of_a_page));
   job->walk.count -= job->page.rows;
   const Walker::Page page = job->page;
-  walker_->read(page, [this, job = std::move(job)](std::span<Access> keys, std::optional<std::uint64_t> next) mutable {
-    if (!next) return job->done(one_reply(job->page.removes ? too_few_stored : too_few_answer));
-    const std::string_view error = job->note(keys);
-    const bool at_end = *next == place_count && !std::exchange(job->wraps, false);
-    if (!error.empty() || at_end || job->walk.count == 0 || (job->is("randomkey") && job->found != 0))
-      return job->answer(*next, error);
-    job->page.from = *next % place_count;
-    walk(std::move(job));
-  });
+  walker_->read(
+      page, [this, job = std::move(job)](std::span<Access> keys, std::optional<std::uint64_t> next) mutable {
+        if (!next) return job->done(one_reply(job->page.removes ? too_few_stored : too_few_answer));
+        const std::string_view error = job->note(keys);
+        const bool at_end = *next == place_count && !std::exchange(job->wraps, false);
+        if (!error.empty() || at_end || job->walk.count == 0 || (job->is("randomkey") && job->found != 0))
+          return job->answer(*next, error);
+        job->page.from = *next % place_count;
+        walk(std::move(job));
+      });
 }
 
 void Requests::tend() {
@@ -183,7 +190,8 @@ void Requests::tend() {
     if (!site_->serves() && site_->now() < waiting_.front().until) return;
     Waiting first = std::move(waiting_.front());
     waiting_.pop_front();
-    site_->serves() ? execute(std::move(first.batch), std::move(first.done)) : first.done(one_reply(not_in_the_ring));
+    site_->serves() ? execute(std::move(first.batch), std::move(first.done))
+                    : first.done(one_reply(not_in_the_ring));
   }
 }
 

@@ -67,7 +67,8 @@ std::uint64_t place_of(std::string_view key) {
 
 Ring ring_of(const Charter& charter) {
   const std::vector<Hosts> current = preference_lists(charter.current);
-  const std::vector<Hosts> next = charter.moving() ? preference_lists(charter.next) : decltype(next)(range_count);
+  const std::vector<Hosts> next =
+      charter.moving() ? preference_lists(charter.next) : decltype(next)(range_count);
   Ring ring;
   for (std::size_t at = 0; at < range_count; ++at) {
     Range& range = ring[at];

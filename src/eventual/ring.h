@@ -1,5 +1,5 @@
-// Which members hold a key: consistent hashing with virtual nodes, over ranges of equal size (DeCandia et al.,
-// "Dynamo", 2007, §6.2). A member that comes or goes moves only its own share.
+// Which members hold a key: consistent hashing with virtual nodes, over ranges of equal size (DeCandia et
+// al., "Dynamo", 2007, §6.2). A member that comes or goes moves only its own share.
 #pragma once
 
 #include <algorithm>

@@ -10,7 +10,8 @@ namespace {
 
 Charter charter_of(std::uint64_t members, std::uint64_t zones) {
   Charter charter{.version = 1, .next = {3}};
-  for (std::uint64_t id = 1; id <= members; ++id) charter = amended(charter, Join{{NodeId(id), std::to_string(id % zones)}});
+  for (std::uint64_t id = 1; id <= members; ++id)
+    charter = amended(charter, Join{{NodeId(id), std::to_string(id % zones)}});
   return amended(charter, Arrive{charter.version});
 }
 
@@ -40,7 +41,8 @@ TEST(Ring, MovesRangesOnlyToWhoJoins) {
 TEST(Charter, KeepsItsLastMemberAndTakesNoFormerOneBack) {
   const Charter one = amended(charter_of(2, 1), Drop{NodeId(2)});
   EXPECT_TRUE(one.had(NodeId(2)));
-  for (const Amendment& late : {Amendment(Join{{NodeId(2)}}), Amendment(Leave{NodeId(1)}), Amendment(Drop{NodeId(1)})})
+  for (const Amendment& late :
+       {Amendment(Join{{NodeId(2)}}), Amendment(Leave{NodeId(1)}), Amendment(Drop{NodeId(1)})})
     EXPECT_EQ(amended(one, late), one);
 }
 

@@ -10,7 +10,8 @@ namespace {
 
 constexpr const char* round_key = "gossip/round";
 constexpr const char* mending_key = "gossip/mending";
-// Others may be a round ahead. In the next one all learn of a change, and in the third they pass their rows on.
+// Others may be a round ahead. In the next one all learn of a change, and in the third they pass their rows
+// on.
 constexpr Round rounds_to_pass_on = 3;
 constexpr std::size_t swept_at_once = 256;
 
@@ -19,7 +20,11 @@ constexpr std::size_t swept_at_once = 256;
 // Founders begin together: no round ends without each of them.
 Rounds::Rounds(Site& site, const Peers& peers, const Coordinator& coordinator, AntiEntropy& anti_entropy,
                Handoff& handoff)
-    : site_(&site), peers_(&peers), coordinator_(&coordinator), anti_entropy_(&anti_entropy), handoff_(&handoff) {
+    : site_(&site),
+      peers_(&peers),
+      coordinator_(&coordinator),
+      anti_entropy_(&anti_entropy),
+      handoff_(&handoff) {
   node::Stateful& group = site.group;
   if (const auto kept = group.records().find(round_key); kept != group.records().end()) {
     site.round = codec::decode<Round>(kept->second).value_or(0);
@@ -33,6 +38,7 @@ Rounds::Rounds(Site& site, const Peers& peers, const Coordinator& coordinator, A
     (void)group.mended();
   }
   site.whole = !group.records().contains(mending_key);
+  if (!site.whole) site.say("REPAIR: this node has lost its data, and gets it from the other members");
 }
 
 void Rounds::follow_charter() {

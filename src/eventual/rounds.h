@@ -1,6 +1,6 @@
-// Rounds tell what every member has, without a clock. A member is *done* with a round when its earlier requests
-// have ended, its hints are delivered, and it has made a pass of anti-entropy to every other. The next round
-// begins when all are done. So rounds stand still while a member is away, for however long.
+// Rounds tell what every member has, without a clock. A member is *done* with a round when its earlier
+// requests have ended, its hints are delivered, and it has made a pass of anti-entropy to every other. The
+// next round begins when all are done. So rounds stand still while a member is away, for however long.
 //
 // Tombstones and expired keys are collected some rounds later. A new layout is reached, and a member that has
 // lost its data is whole again, some rounds later too. Where nothing waits for them, there are no rounds.
@@ -40,8 +40,8 @@ class Rounds {
   Handoff* handoff_;
   Mark term_begun_ = 0;
   Instant entered_at_;
-  Round first_round_ = 0;    // of this process
-  Round charter_round_ = 0;  // in which it took its charter
+  Round first_round_ = 0;            // of this process
+  Round charter_round_ = 0;          // in which it took its charter
   std::deque<std::int64_t> clocks_;  // the slowest, when each of the last rounds began
 };
 

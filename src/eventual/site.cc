@@ -60,7 +60,8 @@ void Site::say(const std::string& words) const {
 }
 
 Quorum Site::quorum(Quorum asked) const {
-  const auto owners = std::min(charter.current.copies, static_cast<std::uint32_t>(charter.current.hosts.size()));
+  const auto owners =
+      std::min(charter.current.copies, static_cast<std::uint32_t>(charter.current.hosts.size()));
   const auto first_of = [owners](std::uint32_t own, std::uint32_t usual) {
     return own != 0 ? own : usual != 0 ? usual : owners / 2 + 1;
   };

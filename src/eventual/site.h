@@ -30,10 +30,10 @@ struct Settings {
   Duration max_drift = 500ms;
   std::function<std::uint64_t()> unix_us{};
   dissemination::Factory gossip{};
-  Duration patience = 500ms;    // with an owner; then a substitute counts in its place
-  Duration time_out = 5s;       // of a request
-  Duration round_time = 1s;     // at least, unless the ring moves or a member mends
-  Duration drop_after = 10s;    // that a member which is to leave has been silent
+  Duration patience = 500ms;  // with an owner; then a substitute counts in its place
+  Duration time_out = 5s;     // of a request
+  Duration round_time = 1s;   // at least, unless the ring moves or a member mends
+  Duration drop_after = 10s;  // that a member which is to leave has been silent
 };
 
 enum class Timer : std::uint8_t { tend = 1, coordinator, first_of_gossip };

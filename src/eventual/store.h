@@ -1,5 +1,5 @@
-// The rows of one member, with a Merkle tree over them and a list of what will fall due. A row of a range that
-// the member does not hold is a hint. Only the tree is kept in memory: half a MiB.
+// The rows of one member, with a Merkle tree over them and a list of what will fall due. A row of a range
+// that the member does not hold is a hint. Only the tree is kept in memory: half a MiB.
 #pragma once
 
 #include <array>
@@ -71,7 +71,9 @@ class Store {
   [[nodiscard]] Round last_change() const { return last_change_; }  // of any row, since it was opened
 
   // No chore of this kind is due earlier. UINT64_MAX: there is none.
-  [[nodiscard]] std::uint64_t next_due(Chore chore) const { return next_due_[static_cast<std::size_t>(chore)]; }
+  [[nodiscard]] std::uint64_t next_due(Chore chore) const {
+    return next_due_[static_cast<std::size_t>(chore)];
+  }
   [[nodiscard]] std::vector<std::string> due(Chore chore, std::uint64_t upto, std::size_t most);  // keys
 
  private:

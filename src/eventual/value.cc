@@ -105,7 +105,8 @@ void subtract(Value& from, const Value& known) {
 }
 
 void collect_tombstones(Value& value, Round now) {
-  std::erase_if(value, [now](const Cell& cell) { return !cell.live() && cell.round + rounds_to_forget <= now; });
+  std::erase_if(value,
+                [now](const Cell& cell) { return !cell.live() && cell.round + rounds_to_forget <= now; });
 }
 
 Round last_change(const Value& value) {

@@ -31,11 +31,11 @@ struct Cell {
   Kind kind = Kind::string;
   Bytes name{};
   std::uint64_t writer = 0;
-  std::uint64_t run = 0;     // the serial of its first increment; 0: it is no run
-  std::uint64_t serial = 0;  // orders the writes of one writer, whatever its clock does
-  std::uint64_t time = 0;    // by a hybrid clock; it chooses among writes that have not seen each other
-  Round round = 0;           // of its last change
-  Bytes value{};             // of a run: its total
+  std::uint64_t run = 0;      // the serial of its first increment; 0: it is no run
+  std::uint64_t serial = 0;   // orders the writes of one writer, whatever its clock does
+  std::uint64_t time = 0;     // by a hybrid clock; it chooses among writes that have not seen each other
+  Round round = 0;            // of its last change
+  Bytes value{};              // of a run: its total
   std::uint64_t removed = 0;  // up to this serial
   Bytes taken{};              // the run's total at that serial
 
@@ -51,9 +51,9 @@ using Value = std::vector<Cell>;  // by kind, name, writer and run
 [[nodiscard]] Bytes row_of(const Value& value);
 [[nodiscard]] std::optional<Value> value_in(const Bytes& row);
 
-bool merge(Value& into, const Value& other);        // true if that has changed it
-void subtract(Value& from, const Value& known);     // leaves the cells that would be news to `known`
-void collect_tombstones(Value& value, Round now);   // those that nobody needs any more
+bool merge(Value& into, const Value& other);       // true if that has changed it
+void subtract(Value& from, const Value& known);    // leaves the cells that would be news to `known`
+void collect_tombstones(Value& value, Round now);  // those that nobody needs any more
 [[nodiscard]] Round last_change(const Value& value);
 
 // What a client sees.

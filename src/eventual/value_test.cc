@@ -64,9 +64,10 @@ TEST_F(Values, ALaterStringHasItsOwnTimeToLiveAndASeenOneLosesToAnyClock) {
 }
 
 TEST_F(Values, MergeInAnyOrderAndStaySmall) {
-  const std::vector<models::redis::Line> lines = {{"incr", "k"},           {"set", "k", "7"},  {"del", "k"},
-                                                  {"sadd", "k", "x"},      {"srem", "k", "x"}, {"hincrby", "k", "f", "2"},
-                                                  {"hset", "k", "f", "1"}, {"expire", "k", "1"}};
+  const std::vector<models::redis::Line> lines = {
+      {"incr", "k"},           {"set", "k", "7"},   {"del", "k"},
+      {"sadd", "k", "x"},      {"srem", "k", "x"},  {"hincrby", "k", "f", "2"},
+      {"hset", "k", "f", "1"}, {"expire", "k", "1"}};
   Copy c{{3, 0, 300}};
   Copy* const all[] = {&a, &b, &c};
   Rng rng(1);

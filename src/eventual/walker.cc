@@ -63,7 +63,8 @@ void Walker::on(NodeId from, const Listed& listed) {
 }
 
 bool Walker::is_covered(const Listing& listing) const {
-  for (std::uint64_t range = listing.page.from >> 40U; range < range_count && range << 40U < listing.next; ++range) {
+  for (std::uint64_t range = listing.page.from >> 40U; range < range_count && range << 40U < listing.next;
+       ++range) {
     const Nodes& owners = site_->ring[range].owners;
     if (std::ranges::find_first_of(owners, listing.whole) == owners.end()) return false;
   }
@@ -100,12 +101,13 @@ void Walker::fetch(Listing listing) {
       access.seen.changed = edit.apply();
     }
   };
-  coordinator_->run(std::move(keys), listing.page.quorum, listing.page.removes ? Coordinator::Step(remove) : nullptr,
-                    [done = std::move(listing.done), next = listing.next](std::span<Access> seen) mutable {
-                      const bool all = std::ranges::all_of(
-                          seen, [](const Access& access) { return access.readable && access.stored; });
-                      done(seen, all ? std::optional(next) : std::nullopt);
-                    });
+  coordinator_->run(
+      std::move(keys), listing.page.quorum, listing.page.removes ? Coordinator::Step(remove) : nullptr,
+      [done = std::move(listing.done), next = listing.next](std::span<Access> seen) mutable {
+        const bool all =
+            std::ranges::all_of(seen, [](const Access& access) { return access.readable && access.stored; });
+        done(seen, all ? std::optional(next) : std::nullopt);
+      });
 }
 
 }  // namespace quorate::eventual

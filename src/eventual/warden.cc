@@ -18,13 +18,13 @@ std::optional<Charter> Warden::newer_charter() {
 
 void Warden::propose(const Amendment& amendment, std::move_only_function<void(bool)> done) {
   ++under_way_;
-  site_->group.members()->propose(
-      codec::encode(amendment),
-      [this, alive = std::weak_ptr(alive_), done = std::move(done)](const replica::Outcome<Bytes>& outcome) mutable {
-        if (alive.expired()) return;
-        --under_way_;
-        if (done) done(outcome.has_value());
-      });
+  site_->group.members()->propose(codec::encode(amendment),
+                                  [this, alive = std::weak_ptr(alive_),
+                                   done = std::move(done)](const replica::Outcome<Bytes>& outcome) mutable {
+                                    if (alive.expired()) return;
+                                    --under_way_;
+                                    if (done) done(outcome.has_value());
+                                  });
 }
 
 void Warden::tend() {
@@ -40,7 +40,8 @@ void Warden::tend() {
 std::optional<Amendment> Warden::due_of_member() const {
   const Charter& charter = site_->charter;
   const NodeId self = site_->self;
-  if (charter.version == 0) return charter.has(self) ? std::optional<Amendment>(Found{charter}) : std::nullopt;
+  if (charter.version == 0)
+    return charter.has(self) ? std::optional<Amendment>(Found{charter}) : std::nullopt;
   const Join join{{self, site_->settings.zone}};
   const Host* own = charter.next.find(self);
   if (own != nullptr ? *own != join.host : !charter.has(self) && !charter.had(self)) return join;
@@ -73,7 +74,8 @@ void Warden::remove_former() {
   if (log.seated() || std::ranges::none_of(site_->charter.former, is_left)) return;
   const std::vector<Member> base = log.status().membership.members;
   std::vector<Member> members = base;
-  const auto gone = std::ranges::find_if(members, [this](const Member& each) { return site_->charter.had(each.id); });
+  const auto gone =
+      std::ranges::find_if(members, [this](const Member& each) { return site_->charter.had(each.id); });
   if (gone == members.end()) return;
   members.erase(gone);
   ++under_way_;
