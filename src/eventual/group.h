@@ -10,8 +10,6 @@
 
 namespace quorate::eventual {
 
-inline constexpr const char* protocol_name = "gossip";
-
 // It is the companion of a log with make_charter_model().
 class Group final : public node::Stateful {
  public:

@@ -8,8 +8,8 @@
 namespace quorate::eventual {
 namespace {
 
-constexpr const char* round_key = "gossip/round";
-constexpr const char* mending_key = "gossip/mending";
+constexpr const char* round_key = "ring/round";
+constexpr const char* mending_key = "ring/mending";
 // Others may be a round ahead. In the next one all learn of a change, and in the third they pass their rows
 // on.
 constexpr Round rounds_to_pass_on = 3;

@@ -11,7 +11,7 @@
 namespace quorate::eventual {
 namespace {
 
-constexpr const char* charter_key = "gossip/charter";
+constexpr const char* charter_key = "ring/charter";
 constexpr std::size_t frame_bytes = 256U << 10U;  // then the next one begins
 
 Charter first_charter(const node::Stateful& group, std::uint32_t copies) {

@@ -158,7 +158,8 @@ TEST(RedisModel, AFullKeyspaceTakesOnlyWhatMakesRoom) {
 
 TEST(RedisModel, ATransactionWritesAtMost128MiB) {
   TestModel redis;
-  const std::string replies = redis.run(transaction_of(std::vector<Line>(130, {"setrange", "k", "1048575", "v"})));
+  const std::string replies =
+      redis.run(transaction_of(std::vector<Line>(130, {"setrange", "k", "1048575", "v"})));
   std::string expected = "*130\r\n";
   for (int i = 0; i < 130; ++i)
     expected += i < 128 ? ":1048576\r\n" : "-ERR the transaction has written 128 MiB, and writes no more\r\n";

@@ -80,6 +80,72 @@ TEST(Ring, TombstonesWaitForAMemberThatIsAway) {
   EXPECT_TRUE(ring.is_empty());
 }
 
+TEST(Ring, ALateFrameBringsNoDeletedKeyBack) {
+  Trial ring;
+  Network::Conditions& conditions = ring.kernel.network.conditions();
+  conditions.stragglers = 1;
+  conditions.straggle = 20s;
+  for (int i = 0; i < 5; ++i) ring.ask(1, {"set", "k", "v"});
+  conditions = ring.kernel.network.usual();
+  ring.ask(1, {"del", "k"});
+  ring.run_for(21s);
+  EXPECT_EQ(ring.ask(2, {"get", "k"}), "$-1\r\n");
+}
+
+TEST(Ring, WhatWasReadStaysWhenTheOthersAreCutOff) {
+  Trial ring;
+  ring.cut(1, 1);
+  ring.ask(2, {"set", "k", "v"});
+  ring.kernel.network.pull_down(1);
+  EXPECT_EQ(ring.call(ring.at(1), {"get", "k"}, {2, 2}), "$1\r\nv\r\n");
+  ring.cut(1, 1);
+  EXPECT_EQ(ring.ask(1, {"get", "k"}), "$1\r\nv\r\n");
+}
+
+TEST(Ring, ACrashTakesNoAcknowledgedIncrementBack) {
+  Trial ring;
+  ring.ask(1, {"incr", "k"});
+  ring.at(1).machine.stall(true);
+  int acknowledged = 2;  // the first and the last
+  ring.at(1).ask({"incr", "k"}, {1, 2},
+                 [&](const std::string& reply) { acknowledged += reply[0] == ':' ? 1 : 0; });
+  ring.run_for(200ms);
+  ring.at(1).machine.stop(Drive::Survival::none, "power loss");
+  ring.at(1).machine.stall(false);
+  ring.at(1).start();
+  ring.ask(1, {"incr", "k"});
+  ASSERT_TRUE(ring.rests());
+  EXPECT_EQ(ring.ask(2, {"get", "k"}), fmt::format("$1\r\n{}\r\n", acknowledged));
+}
+
+TEST(Ring, ALostDiskProvesNoKeyAbsent) {
+  Trial ring;
+  for (int i = 0; i < 50; ++i) ring.call(ring.at(1), {"incr", "k"}, {3, 3});
+  ring.at(1).machine.stop(Drive::Survival::all, "its disk dies");
+  ring.at(1).lose_state();
+  ring.cut(1, 1);
+  ring.at(1).start();
+  EXPECT_THAT(ring.ask(1, {"get", "k"}), StartsWith("-CLUSTERDOWN"));
+  ring.ask(1, {"incr", "k"});
+  ring.kernel.network.pull_down(1);
+  ASSERT_TRUE(ring.rests());
+  EXPECT_EQ(ring.ask(1, {"get", "k"}), "$2\r\n51\r\n");
+}
+
+TEST(Ring, AMoveWaitsForTheOnlyCopy) {
+  Trial ring({.copies = 1, .round_time = {}});
+  ring.fill(1, "key", 30, {});
+  ASSERT_TRUE(ring.rests());
+  ring.cut(1, 4);
+  ring.run_for(3s);
+  ring.at(1).group().leave(NodeId(3), nullptr);
+  ring.run_for(3s);
+  EXPECT_THAT(ring.ask(1, {"dbsize"}), StartsWith("-CLUSTERDOWN"));
+  ring.kernel.network.pull_down(1);
+  EXPECT_TRUE(ring.run_until([&] { return ring.at(1).site().charter.had(NodeId(3)); }, 60s));
+  EXPECT_EQ(ring.ask(1, {"dbsize"}), ":30\r\n");
+}
+
 TEST(Ring, TheLaterStringWinsWhateverAThirdClockShows) {
   Trial ring;
   ring.at(3).clock_error = 1000h;

@@ -14,6 +14,7 @@ import (
 )
 
 var ctx = context.Background()
+var gossip = len(os.Args) > 2
 
 func expect(what string, got, wanted any) {
 	if fmt.Sprint(got) != fmt.Sprint(wanted) {
@@ -40,7 +41,7 @@ func commands(address string, protocol int) {
 		members[each.Val()] = true
 	}
 	expect("SSCAN", len(members), 300)
-	expect("SET NX", client.SetNX(ctx, "lock", "me", 50*time.Millisecond).Val(), true)
+	expect("SET NX", client.SetNX(ctx, "lock", "me", 50*time.Millisecond).Val(), !gossip)
 	for client.Exists(ctx, "lock").Val() != 0 {
 	}
 	expect("LPUSH", strings.Contains(client.LPush(ctx, "l", "x").Err().Error(), "Quorate has no lists"), true)
@@ -50,6 +51,9 @@ func main() {
 	address := "127.0.0.1:" + os.Args[1]
 	commands(address, 2)
 	commands(address, 3)
+	if gossip {
+		return
+	}
 	client := redis.NewClient(&redis.Options{Addr: address, ReadTimeout: 10 * time.Second})
 	unknown := 0
 	for done := 0; done < 200; {

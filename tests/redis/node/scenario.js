@@ -3,6 +3,7 @@ const assert = require('node:assert/strict');
 const Redis = require('ioredis');
 
 const port = Number(process.argv[2]);
+const gossip = process.argv[3] === 'gossip';
 
 async function commands(protocol) {
   const redis = new Redis({host: '127.0.0.1', port, protocol, db: protocol, connectionName: 'test', enableAutoPipelining: true});
@@ -13,7 +14,7 @@ async function commands(protocol) {
   const members = [];
   for await (const some of redis.sscanStream('s', {count: 50})) members.push(...some);
   assert.equal(new Set(members).size, 300);
-  assert.equal(await redis.set('lock', 'me', 'PX', 50, 'NX'), 'OK');
+  assert.equal(await redis.set('lock', 'me', 'PX', 50, ...(gossip ? [] : ['NX'])), 'OK');
   while (await redis.exists('lock'));
   await assert.rejects(redis.lpush('l', 'x'), /Quorate has no lists/);
   await redis.quit();
@@ -36,4 +37,4 @@ async function count() {
   await redis.quit();
 }
 
-commands(2).then(() => commands(3)).then(count);
+commands(2).then(() => commands(3)).then(gossip ? null : count);
