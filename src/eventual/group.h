@@ -1,4 +1,4 @@
-// One member of a keyspace by gossip, after Dynamo. It has no I/O: the server and `quorate sim gossip` run
+// One member of a keyspace by gossip, after Dynamo. It has no I/O: the server and the simulator run
 // the same code. docs/design/gossip.md tells how its parts fit.
 #pragma once
 

@@ -42,7 +42,7 @@ std::optional<Amendment> Warden::due_of_member() const {
   const NodeId self = site_->self;
   if (charter.version == 0)
     return charter.has(self) ? std::optional<Amendment>(Found{charter}) : std::nullopt;
-  const Join join{{self, site_->settings.zone}};
+  Join join{{self, site_->settings.zone}};
   const Host* own = charter.next.find(self);
   if (own != nullptr ? *own != join.host : !charter.has(self) && !charter.had(self)) return join;
   const bool is_empty =
