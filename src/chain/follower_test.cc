@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include "crypto/sha256.h"
+
 namespace quorate::chain {
 namespace {
 
@@ -75,6 +77,37 @@ TEST(Follower, LeavesALongForkForALongerOne) {
   pair.nodes_[0].grow(pair.env_, 1, pair.outs_[0]);
   EXPECT_LT(pair.talk(), 50U);
   EXPECT_EQ(pair.nodes_[1].ledger().head(), pair.nodes_[0].ledger().head());
+}
+
+TEST(Ledger, ForgetsAllThatDoesNotFollowItsNewRoot) {
+  Ledger ledger;
+  const auto add = [&](const std::string& parent, std::uint64_t producer) {
+    const Block block{
+        Bytes::copy(parent), ledger.find(parent)->block.height + 1, NodeId(producer), 0, {}, {}};
+    ledger.add(id_of(block), {.block = block, .from = NodeId(producer)});
+    return id_of(block);
+  };
+  const std::string genesis = ledger.head(), first = add(genesis, 1), second = add(first, 1);
+  const std::string old_fork = add(add(genesis, 2), 2), new_fork = add(first, 3);
+  ASSERT_TRUE(ledger.follow(second, 0));
+  ledger.forget_below(1);
+  EXPECT_EQ(ledger.find(genesis), nullptr);
+  EXPECT_EQ(ledger.find(old_fork), nullptr);
+  EXPECT_EQ(ledger.bytes_from(NodeId(2)), 0U);
+  EXPECT_THAT(ledger.ends(), testing::UnorderedElementsAre(second, new_fork));
+  ASSERT_TRUE(ledger.follow(new_fork, 1));
+  EXPECT_EQ(ledger.at(2), new_fork);
+}
+
+TEST(Block, ItsIdCoversItsBodyByTheRoot) {
+  const std::vector<Bytes> body{Bytes::copy("a"), Bytes::copy("b"), Bytes::copy("c")};
+  const auto leaf = [](const char* text) { return crypto::sha256(std::string(1, '\0') + text); };
+  EXPECT_EQ(root_of(body), crypto::sha256("\1" + crypto::sha256("\1" + leaf("a") + leaf("b")) + leaf("c")));
+  Block block;
+  block.root = root_of(body);
+  block.body = body;
+  EXPECT_EQ(id_of(block), id_of(header_of(block)));
+  EXPECT_NE(id_of(block), id_of(Block()));
 }
 
 TEST(Ledger, WhatIsUndoneWaitsAgainAndACoinIsSpentOnce) {

@@ -2,17 +2,12 @@
 
 #include <algorithm>
 
-#include "core/codec.h"
-#include "crypto/sha256.h"
-
 namespace quorate::chain {
 
-std::string id_of(const Block& block) { return crypto::sha256(codec::encode(block).view()); }
-
-Ledger::Ledger() {
-  const Block genesis;
-  chain_.push_back(id_of(genesis));
-  blocks_[chain_.front()] = {genesis, 0, false};
+Ledger::Ledger(Known root) : base_(root.block.height) {
+  chain_.push_back(id_of(root.block));
+  bytes_from_[root.from] = size_of(root.block);
+  blocks_[head()] = std::move(root);
   ends_.insert(head());
 }
 
@@ -25,19 +20,84 @@ std::optional<std::string> Ledger::add(const std::string& id, Block block, std::
   const auto parent = blocks_.find(block.parent.str());
   if (parent == blocks_.end()) {
     std::string missing = block.parent.str();
-    if (!waits_for_.contains(id) && waits_for_.size() < most_orphans) {
-      waits_for_[id] = missing;
+    // Those whose parents never come must not keep out the others for good.
+    if (waits_for_.size() >= most_orphans || orphan_bytes_ >= most_orphan_bytes) {
+      waits_for_.clear();
+      orphans_.clear();
+      orphan_bytes_ = 0;
+    }
+    if (waits_for_.try_emplace(id, missing).second) {
+      orphan_bytes_ += size_of(block);
       orphans_.emplace(missing, std::pair(id, std::move(block)));
     }
     for (auto at = waits_for_.find(missing); at != waits_for_.end(); at = waits_for_.find(missing))
       missing = at->second;
     return missing;
   }
-  const Known known{std::move(block), parent->second.weight + weight, parent->second.bad};
-  blocks_.emplace(id, known);
-  ends_.erase(parent->first);
-  if (!known.bad) ends_.insert(id);
+  add(id, {std::move(block), parent->second.weight + weight, parent->second.bad});
   return std::nullopt;
+}
+
+void Ledger::add(const std::string& id, Known known) {
+  if (blocks_.contains(id)) return;
+  const std::string parent = known.block.parent.str();
+  children_.emplace(parent, id);
+  bytes_from_[known.from] += size_of(known.block);
+  if (!known.bad) {
+    ends_.erase(parent);
+    ends_.insert(id);
+  }
+  blocks_.emplace(id, std::move(known));
+}
+
+std::size_t Ledger::bytes_from(NodeId node) const {
+  const auto at = bytes_from_.find(node);
+  return at == bytes_from_.end() ? 0 : at->second;
+}
+
+std::vector<std::string> Ledger::all_from(const std::string& id) const {
+  std::vector<std::string> all{id};
+  for (std::size_t next = 0; next < all.size(); ++next) {
+    const auto [first, last] = children_.equal_range(all[next]);
+    for (auto child = first; child != last; ++child) all.push_back(child->second);
+  }
+  return all;
+}
+
+void Ledger::condemn(const std::string& id) {
+  for (const std::string& each : all_from(id)) {
+    blocks_[each].bad = true;
+    ends_.erase(each);
+  }
+  const std::string parent = find(id)->block.parent.str();
+  const auto [first, last] = children_.equal_range(parent);
+  if (std::all_of(first, last, [this](const auto& child) { return find(child.second)->bad; }))
+    ends_.insert(parent);
+}
+
+void Ledger::erase(const std::string& id) {
+  const auto gone = blocks_.extract(id);
+  bytes_from_[gone.mapped().from] -= size_of(gone.mapped().block);
+  children_.erase(id);
+  ends_.erase(id);
+}
+
+void Ledger::forget_below(std::uint64_t height) {
+  if (height <= base_) return;
+  for (; base_ < height; ++base_, chain_.pop_front()) {
+    const auto [first, last] = children_.equal_range(chain_[0]);
+    for (const auto& [parent, child] : std::vector<std::pair<std::string, std::string>>(first, last)) {
+      if (child == chain_[1]) continue;
+      for (const std::string& each : all_from(child)) erase(each);
+    }
+    erase(chain_[0]);
+  }
+  std::erase_if(orphans_, [this](const auto& each) {
+    const auto& [id, block] = each.second;
+    if (block.height > base_) return false;
+    orphan_bytes_ -= size_of(block);
+    return waits_for_.erase(id) != 0;
+  });
 }
 
 std::vector<std::pair<std::string, Block>> Ledger::adopt_orphans(const std::string& parent) {
@@ -45,6 +105,7 @@ std::vector<std::pair<std::string, Block>> Ledger::adopt_orphans(const std::stri
   const auto [first, last] = orphans_.equal_range(parent);
   for (auto at = first; at != last; ++at) {
     waits_for_.erase(at->second.first);
+    orphan_bytes_ -= size_of(at->second.second);
     out.push_back(std::move(at->second));
   }
   orphans_.erase(first, last);
@@ -53,7 +114,7 @@ std::vector<std::pair<std::string, Block>> Ledger::adopt_orphans(const std::stri
 
 bool Ledger::on_chain(const std::string& id) const {
   const Known* known = find(id);
-  return known != nullptr && known->block.height < chain_.size() && chain_[known->block.height] == id;
+  return known != nullptr && known->block.height <= height() && at(known->block.height) == id;
 }
 
 bool Ledger::descends(std::string id, const std::string& ancestor) const {
@@ -85,12 +146,9 @@ std::optional<Ledger::Move> Ledger::follow(const std::string& id, std::uint64_t 
   for (const std::string& next : path) {
     if (!apply(find(next)->block)) {
       // It spends what is not there, or twice: never again. Back to where the chain was.
-      blocks_[next].bad = true;
-      for (auto& [other, known] : blocks_) known.bad = known.bad || descends(other, next);
-      std::erase_if(ends_, [&](const std::string& end) { return find(end)->bad; });
-      ends_.insert(head());
+      condemn(next);
       for (auto back = move.applied.rbegin(); back != move.applied.rend(); ++back) undo(find(*back)->block);
-      chain_.resize(fork + 1);
+      chain_.resize(fork - base_ + 1);
       for (auto again = move.undone.rbegin(); again != move.undone.rend(); ++again) {
         (void)apply(find(*again)->block);
         chain_.push_back(*again);

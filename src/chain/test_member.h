@@ -35,8 +35,8 @@ class Member : public Chain {
   }
   [[nodiscard]] const Ledger& ledger() const { return this->ledger_; }
   [[nodiscard]] const Ledger::Known& head() const { return *ledger().find(ledger().head()); }
-  [[nodiscard]] Block block_of(NodeId producer) const {
-    Block block = this->next_block(0);
+  [[nodiscard]] Block block_of(NodeId producer, std::uint64_t slot) const {
+    Block block = this->next_block(slot * 40);  // four round trips
     block.producer = producer;
     return block;
   }
@@ -46,7 +46,7 @@ class Member : public Chain {
   }
 
   Rng rng{1};
-  Env env{Instant(), rng};
+  Env env{Instant(1h), rng};
   Follower::Out out;
 };
 

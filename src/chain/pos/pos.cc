@@ -6,59 +6,96 @@
 #include "crypto/sha256.h"
 
 namespace quorate::pos {
+
+// A checkpoint is voted for from the one that was justified when it was made. So all vote from one source.
+struct Link {
+  Checkpoint source;
+  Checkpoint target;
+};
+struct Epochs {  // a tally's own part
+  Checkpoint justified;
+  std::vector<Link> open;  // to the last two checkpoints
+  Bytes lot;               // the id of the checkpoint before the last one
+  std::vector<NodeId> slashed;
+};
+BOOST_DESCRIBE_STRUCT(Link, (), (source, target))
+BOOST_DESCRIBE_STRUCT(Epochs, (), (justified, open, lot, slashed))
+
 namespace {
 
 constexpr const char* vote_key = "last_vote";
-constexpr const char* heard_prefix = "heard/";
-constexpr std::int64_t round_trips_a_slot = 4;
+constexpr const char* proposed_key = "proposed";
+constexpr std::size_t most_remembered = 32;  // votes of a validator, and as many of its blocks
+constexpr std::size_t most_proofs = 4;       // in a block
+constexpr std::size_t hash_size = 32;
 
+// A seal has one spelling, or anybody could make more blocks of one.
 std::optional<Seal> seal_in(const chain::Block& block) {
   const auto seal = codec::decode<Seal>(block.seal);
-  return seal ? std::optional(*seal) : std::nullopt;
+  return seal && codec::encode(*seal) == block.seal ? std::optional(*seal) : std::nullopt;
 }
 
-std::vector<NodeId> slashed_upto(const chain::Block& block) {
-  return seal_in(block).value_or(Seal()).slashed;
+Epochs epochs_of(const chain::Ledger::Known& known) {
+  if (known.block.height != 0) return codec::decode<Epochs>(known.tally.own).value_or(Epochs());
+  const Bytes id = Bytes::copy(chain::id_of(known.block));
+  return {{0, id}, {}, id, {}};
 }
 
-bool among(const std::vector<NodeId>& nodes, NodeId node) {
-  return std::ranges::find(nodes, node) != nodes.end();
+bool among(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::count(nodes, node) != 0; }
+bool is_for(const Vote& vote, const Link& link) {
+  return vote.source == link.source && vote.target == link.target;
+}
+bool is_proposal(const Vote& vote) { return vote.source.height == vote.target.height; }
+
+Vote proposal_of(const chain::Block& block, Seal seal) {
+  Vote vote{block.producer, {seal.slot, {}}, {seal.slot, {}}, std::exchange(seal.signature, {})};
+  chain::Block header = header_of(block);
+  header.seal = codec::encode(seal);
+  vote.target.id = Bytes::copy(chain::id_of(header));
+  return vote;
 }
 
-std::string signed_block(chain::Block block, Seal seal) {
-  seal.signature = {};
-  block.seal = codec::encode(seal);
-  return "block" + codec::encode(block).str();
-}
 std::string signed_vote(Vote vote) {
   vote.signature = {};
   return "vote" + codec::encode(vote).str();
 }
 
-// The two commandments: no two votes for targets of one height, and none around another.
+// The two commandments: no two votes for targets of one height, and none around another. The first is also
+// for blocks and their slots.
 bool contradict(const Vote& a, const Vote& b) {
+  if (is_proposal(a) != is_proposal(b)) return false;
   if (a.target.height == b.target.height) return a.target != b.target || a.source != b.source;
   const Vote& outer = a.target.height > b.target.height ? a : b;
   const Vote& inner = a.target.height > b.target.height ? b : a;
   return outer.source.height < inner.source.height;
 }
 
+bool two_thirds(const chain::Stakes& stakes, const std::set<NodeId>& voters) {
+  std::uint64_t all = 0, weight = 0;
+  for (const chain::Stake& each : stakes) {
+    all += each.weight;
+    if (voters.contains(each.holder)) weight += each.weight;
+  }
+  return weight * 3 > all * 2;
+}
+
+bool is_quorum(const std::vector<Vote>& votes, const chain::Electorate& electorate) {
+  std::set<NodeId> voters;
+  for (const Vote& each : votes) voters.insert(each.validator);
+  return voters.size() == votes.size() && two_thirds(electorate.rear, voters) &&
+         two_thirds(electorate.forward, voters);
+}
+
 }  // namespace
 
-ProofOfStake::ProofOfStake(const chain::Settings& settings, const Recovered& recovered)
-    : Follower(settings, recovered) {
-  final_ = {0, Bytes::copy(ledger_.head())};
-  justified_.insert(final_);
-  for (const auto& [key, value] : recovered.records) {
-    if (!key.starts_with(heard_prefix)) continue;
-    if (const auto heard = codec::decode<Vote>(value)) {
-      votes_[heard->validator].push_back(*heard);
-      links_[{heard->source, heard->target}].insert(heard->validator);
-    }
-  }
+ProofOfStake::ProofOfStake(const chain::Settings& settings, const Recovered& recovered, chain::Host* host)
+    : Follower(settings, recovered, host) {
+  if (const auto slot = recovered.records.find(proposed_key); slot != recovered.records.end())
+    proposed_ = codec::decode<std::uint64_t>(slot->second).value_or(0);
   const auto last = recovered.records.find(vote_key);
   if (last == recovered.records.end()) return;
   if (const auto vote = codec::decode<Vote>(last->second)) last_ = *vote;
+  if (last_) votes_[last_->validator].push_back(*last_);
 }
 
 // --------------------------------------------------------------------------------------------- the lottery
@@ -66,201 +103,207 @@ ProofOfStake::ProofOfStake(const chain::Settings& settings, const Recovered& rec
 // The lot is drawn from the checkpoint before the last one on the same chain: all who see that agree on it,
 // and who made it did not know yet which slots would be drawn.
 NodeId ProofOfStake::proposer(const chain::Ledger::Known& parent, std::uint64_t slot) const {
-  const std::uint64_t at = parent.block.height / epoch;
-  const std::uint64_t height = at < 1 ? 0 : (at - 1) * epoch;
-  const auto* seed = &parent;
-  while (seed->block.height > height) seed = ledger_.find(seed->block.parent.str());
-  const std::string drawn = crypto::sha256(chain::id_of(seed->block) + std::to_string(slot));
+  const Epochs epochs = epochs_of(parent);
+  const std::string drawn = crypto::sha256(epochs.lot.str() + std::to_string(slot));
   std::uint64_t ticket = 0;
   for (std::size_t i = 0; i < 8; ++i) ticket = ticket << 8U | static_cast<unsigned char>(drawn[i]);
-  const auto slashed = slashed_upto(parent.block);
-  std::uint64_t tickets = all_stake();
-  for (const NodeId node : slashed) tickets -= stake(node);
+  chain::Stakes stakes = electorate_of(parent.tally).forward;
+  const auto is_slashed = [&](const chain::Stake& each) { return among(epochs.slashed, each.holder); };
+  if (!std::ranges::all_of(stakes, is_slashed)) std::erase_if(stakes, is_slashed);
+  std::uint64_t tickets = 0;
+  for (const chain::Stake& each : stakes) tickets += each.weight;
   ticket %= std::max<std::uint64_t>(tickets, 1);
-  for (const NodeId node : settings().members) {
-    if (among(slashed, node)) continue;
-    if (ticket < stake(node)) return node;
-    ticket -= stake(node);
+  for (const chain::Stake& each : stakes) {
+    if (ticket < each.weight) return each.holder;
+    ticket -= each.weight;
   }
   return {};
 }
 
 void ProofOfStake::seal(chain::Block& block, std::uint64_t slot) const {
-  Seal seal{slot, {}, slashed_upto(ledger_.find(block.parent.str())->block), {}};
+  const chain::Ledger::Known& parent = *ledger_.find(block.parent.str());
+  const std::vector<NodeId> slashed = epochs_of(parent).slashed;
+  const chain::Electorate electorate = electorate_of(parent.tally);
+  Seal seal{slot, {}, {}, {}, quorum_behind(parent)};
   for (const auto& [node, proof] : convicted_) {
-    if (node == block.producer || among(seal.slashed, node)) continue;
+    if (node == block.producer || among(slashed, node) || seal.proofs.size() == most_proofs) continue;
+    if (!host().at_stake(proof.key) || !valid(proof, electorate)) continue;
     seal.slashed.push_back(node);
     seal.proofs.push_back(proof);
   }
-  seal.signature = settings().keys->sign(block.producer, signed_block(block, seal));
+  seal.signature = host().sign(block.producer, signed_vote(proposal_of(block, seal)));
   block.seal = codec::encode(seal);
 }
 
 bool ProofOfStake::counts(const chain::Block& block, const chain::Ledger::Known& parent) {
   const auto seal = seal_in(block);
-  if (!seal || (slot_ != 0 && seal->slot > slot_ + 1)) return false;
-  const auto before = seal_in(parent.block);
-  if (before && seal->slot <= before->slot) return false;
-  auto slashed = slashed_upto(parent.block);
-  for (const Evidence& proof : seal->proofs) {
-    if (among(slashed, proof.one.validator) || !valid(proof)) return false;
-    slashed.push_back(proof.one.validator);
-  }
-  return seal->slashed == slashed && block.producer == proposer(parent, seal->slot) &&
-         settings().keys->verify(block.producer, signed_block(block, *seal), seal->signature);
+  return seal && keeps_slot(block, seal->slot, parent) && block.producer == proposer(parent, seal->slot) &&
+         valid(proposal_of(block, *seal), electorate_of(parent.tally).find(block.producer));
 }
 
 void ProofOfStake::tick(Env& env, Out& out) {
-  const std::uint64_t now = time(env);
-  const auto length = static_cast<std::uint64_t>(settings().round_trip * round_trips_a_slot / 1ms);
-  const std::uint64_t slot = now / length;
-  if (++turns_ % 20 == 0) {
-    if (last_) to_all(chain::Word{codec::encode(Word(*last_))}, out, {}, last_durable_);
-    justify(env, out);  // recovered votes count even if no new one comes
-    catch_up(env, out);
-  }
-  if (slot <= slot_) return;
+  const std::uint64_t now = time(env), slot = slot_at(now);
+  if (slot == slot_ || !ready(env)) return;
   slot_ = slot;
-  const auto* parent = ledger_.find(ledger_.head());
-  const auto before = seal_in(parent->block);
-  if (proposer(*parent, slot) != settings().self) return;
-  if (!before || before->slot < slot) propose(env, next_block(now), slot, out);
-}
-
-// Votes that this node missed, some heights at a time, from anybody.
-void ProofOfStake::catch_up(Env& env, Out& out) {
-  if (ledger_.height() <= final_.height + 3 * epoch) return;
-  if (asked_upto_ < final_.height || asked_upto_ > ledger_.height()) asked_upto_ = final_.height;
-  const NodeId any = settings().members[env.rng.below(settings().members.size())];
-  if (any != settings().self) out.send(any, chain::Word{codec::encode(Word(AskVotes{asked_upto_}))});
-  asked_upto_ += 8 * epoch;
+  changed(env, out);
+  const chain::Ledger::Known& parent = ledger_.top();
+  const std::uint64_t checkpoint = parent.block.height / epoch * epoch;
+  if (parent.tally.justified < checkpoint && checkpoint < parent.block.height &&
+      quorum_behind(parent).empty())
+    to_all(chain::Word{codec::encode(Word(AskVotes{checkpoint}))}, out);
+  const NodeId self = host().identity();
+  if (self && proposer(parent, slot) == self && slot > proposed_ && slot > slot_at(parent.block.time))
+    propose(env, next_block(now), slot, out);
 }
 
 void ProofOfStake::propose(Env& env, chain::Block block, std::uint64_t slot, Out& out) {
   seal(block, slot);
-  publish(env, block, out);
+  publish_durably(env, block, out);
+}
+
+// Also of a block that it finds on its disk: a crash may have come before the record.
+void ProofOfStake::took(const chain::Block& block, Out& out) {
+  const Seal seal = *seal_in(block);
+  if (block.producer == host().identity() && seal.slot > proposed_) {
+    proposed_ = seal.slot;
+    (void)out.persist({PutRecord{proposed_key, codec::encode(proposed_)}});
+  }
+  const chain::Electorate electorate = electorate_of(ledger_.find(block.parent.str())->tally);
+  note(proposal_of(block, seal), electorate, out);
+  for (const Vote& vote : seal.votes) note(vote, electorate, out);
+  for (const Evidence& proof : seal.proofs) convict(proof, out);
 }
 
 // ------------------------------------------------------------------------------------------------ finality
 
-// The longest chain among those that hold the highest justified checkpoint.
-bool ProofOfStake::better(const std::string& id) {
-  const std::string anchor = justified_.rbegin()->id.str();
-  const bool held = ledger_.find(anchor) == nullptr || ledger_.descends(ledger_.head(), anchor);
-  const bool holds = ledger_.find(anchor) == nullptr || ledger_.descends(id, anchor);
-  if (holds != held) return holds;
-  return Follower::better(id);
+// A link with two thirds of the stake justifies its target, and makes its source final if they follow each
+// other.
+bool ProofOfStake::tally(chain::Ledger::Known& known, const chain::Ledger::Known& parent) {
+  const Seal seal = *seal_in(known.block);
+  const chain::Electorate electorate = electorate_of(parent.tally);
+  Epochs epochs = epochs_of(parent);
+  if (!seal.votes.empty()) {
+    const auto link = std::ranges::find(epochs.open, seal.votes.front().target, &Link::target);
+    if (link == epochs.open.end() || link->target.height <= epochs.justified.height) return false;
+    const auto sound = [&](const Vote& vote) {
+      return is_for(vote, *link) && valid(vote, electorate.find(vote.validator));
+    };
+    if (!is_quorum(seal.votes, electorate) || !std::ranges::all_of(seal.votes, sound)) return false;
+    epochs.justified = link->target;
+    known.tally.justified = link->target.height;
+    if (link->source.height + epoch == link->target.height) known.tally.final = link->source.height;
+  }
+  if (known.block.report)
+    std::erase_if(epochs.slashed, [&](NodeId node) { return electorate.find(node) == nullptr; });
+  if (seal.proofs.size() > most_proofs || seal.slashed.size() != seal.proofs.size()) return false;
+  for (std::size_t i = 0; i < seal.proofs.size(); ++i) {
+    const Evidence& proof = seal.proofs[i];
+    const NodeId node = proof.one.validator;
+    if (node != seal.slashed[i] || among(epochs.slashed, node) || !valid(proof, electorate)) return false;
+    epochs.slashed.push_back(node);
+    known.tally.convicted.push_back(proof.key);
+  }
+  if (known.block.height % epoch == 0) {
+    if (!epochs.open.empty()) epochs.lot = epochs.open.back().target.id;
+    if (epochs.open.size() == 2) epochs.open.erase(epochs.open.begin());
+    epochs.open.push_back({epochs.justified, {known.block.height, Bytes::copy(chain::id_of(known.block))}});
+  }
+  known.tally.own = codec::encode(epochs);
+  return true;
 }
 
-void ProofOfStake::sign(Vote& vote) const {
-  vote.signature = settings().keys->sign(vote.validator, signed_vote(vote));
+std::vector<Vote> ProofOfStake::quorum_behind(const chain::Ledger::Known& parent) const {
+  const chain::Electorate electorate = electorate_of(parent.tally);
+  const Epochs epochs = epochs_of(parent);
+  for (auto link = epochs.open.rbegin(); link != epochs.open.rend(); ++link) {
+    if (link->target.height <= epochs.justified.height) break;
+    std::vector<Vote> votes;
+    for (const auto& [node, heard] : votes_) {
+      const auto vote = std::ranges::find_if(heard, [&](const Vote& each) { return is_for(each, *link); });
+      if (vote != heard.end() && electorate.find(node) != nullptr) votes.push_back(*vote);
+    }
+    if (is_quorum(votes, electorate)) return votes;
+  }
+  return {};
 }
 
-bool ProofOfStake::valid(const Vote& vote) const {
-  return vote.source.height < vote.target.height && vote.target.height % epoch == 0 &&
-         stake(vote.validator) != 0 &&
-         settings().keys->verify(vote.validator, signed_vote(vote), vote.signature);
+void ProofOfStake::sign(Vote& vote) const { vote.signature = host().sign(vote.validator, signed_vote(vote)); }
+
+bool ProofOfStake::valid(const Vote& vote, const chain::Stake* by) const {
+  return by != nullptr && vote.source.height <= vote.target.height && vote.source.id.size() <= hash_size &&
+         vote.target.id.size() == hash_size && host().verify(*by, signed_vote(vote), vote.signature);
 }
 
-bool ProofOfStake::valid(const Evidence& evidence) const {
-  return evidence.one.validator == evidence.other.validator && contradict(evidence.one, evidence.other) &&
-         valid(evidence.one) && valid(evidence.other);
+bool ProofOfStake::valid(const Evidence& evidence, const chain::Electorate& electorate) const {
+  const chain::Stake by{evidence.one.validator, 0, evidence.key};
+  const chain::Stake* elected = electorate.find(by.holder);
+  return by.holder == evidence.other.validator && (elected == nullptr || elected->key == by.key) &&
+         contradict(evidence.one, evidence.other) && valid(evidence.one, &by) && valid(evidence.other, &by);
 }
 
 void ProofOfStake::changed(Env& env, Out& out) {
   const std::uint64_t height = ledger_.height() / epoch * epoch;
-  if (height == 0 || (last_ && last_->target.height >= height)) return;
-  const Checkpoint* source = nullptr;
-  for (const Checkpoint& each : justified_) {
-    if (each.height < height && ledger_.on_chain(each.id.str())) source = &each;
-  }
-  if (source == nullptr || (last_ && source->height < last_->source.height)) return;
-  Vote vote{settings().self, *source, {height, Bytes::copy(ledger_.at(height))}, {}};
+  if (height == 0 || (last_ && last_->target.height >= height) || !ready(env)) return;
+  const Link link = epochs_of(ledger_.top()).open.back();
+  if (last_ && link.source.height < last_->source.height) return;
+  const chain::Electorate electorate = electorate_of(ledger_.top().tally);
+  Vote vote{host().identity(), link.source, link.target, {}};
+  if (electorate.find(vote.validator) == nullptr) return;
   sign(vote);
   last_ = vote;
   // It is on the disk before anybody sees it: a second one for this height would cost the stake.
   last_durable_ = out.persist({PutRecord{vote_key, codec::encode(vote)}});
   cast(vote, out);
-  take(env, vote, out);
+  note(vote, electorate, out);
 }
 
 void ProofOfStake::cast(const Vote& vote, Out& out) {
-  for (const NodeId node : settings().members) {
-    if (node != settings().self) out.send(node, chain::Word{codec::encode(Word(vote))}, last_durable_);
-  }
+  to_all(chain::Word{codec::encode(Word(vote))}, out, {}, last_durable_);
 }
 
-void ProofOfStake::heard(Env& env, NodeId from, const Bytes& word, Out& out) {
+void ProofOfStake::heard(Env& /*env*/, NodeId from, const Bytes& word, Out& out) {
   const auto said = codec::decode<Word>(word);
   if (!said) return;
+  if (const auto* asked = std::get_if<AskVotes>(&*said)) {
+    if (last_ && last_->target.height >= asked->height)
+      out.send(from, chain::Word{codec::encode(Word(*last_))}, last_durable_);
+    return;
+  }
+  const chain::Electorate electorate = electorate_of(ledger_.top().tally);
   if (const auto* vote = std::get_if<Vote>(&*said)) {
-    // Most come more than once, and a signature takes long to check.
-    const auto& known = votes_[vote->validator];
-    const bool old =
-        std::ranges::any_of(known, [&](const Vote& each) { return each.signature == vote->signature; });
-    if (old || !valid(*vote)) return;
-    take(env, *vote, out);
-    // A cheater's vote may have justified this source for some validators only. Until all know of it, they
-    // vote from different sources, and nothing becomes final.
-    if (justified_.rbegin()->height < vote->source.height && asked_for_ != vote->source.height) {
-      asked_for_ = vote->source.height;
-      out.send(from, chain::Word{codec::encode(Word(AskVotes{asked_for_}))});
-    }
-  } else if (const auto* evidence = std::get_if<Evidence>(&*said)) {
-    if (!convicted_.contains(evidence->one.validator) && valid(*evidence)) convict(*evidence, out);
-  } else {
-    // All votes are kept, as all blocks are: whoever was away sees for itself what became final.
-    const std::uint64_t lowest = std::get<AskVotes>(*said).height;
-    for (const auto& [node, votes] : votes_) {
-      for (const Vote& each : votes) {
-        if (each.target.height >= lowest && each.target.height <= lowest + 8 * epoch)
-          out.send(from, chain::Word{codec::encode(Word(each))}, last_durable_);
-      }
-    }
+    // Many come more than once, and a signature takes long to check.
+    const auto known = votes_.find(vote->validator);
+    const auto same = [&](const Vote& each) { return is_for(each, {vote->source, vote->target}); };
+    if (known != votes_.end() && std::ranges::any_of(known->second, same)) return;
+    if (valid(*vote, electorate.find(vote->validator))) note(*vote, electorate, out);
+  } else if (const auto& evidence = std::get<Evidence>(*said);
+             !convicted_.contains(evidence.one.validator) && valid(evidence, electorate)) {
+    convict(evidence, out);
   }
 }
 
-void ProofOfStake::take(Env& env, const Vote& vote, Out& out) {
-  auto& before = votes_[vote.validator];
-  for (const Vote& each : before) {
-    if (each.target == vote.target && each.source == vote.source) return;
-  }
-  // It counts all the same: others may have seen this one alone, and all must come to one result.
+// Of a valid vote by one of the electorate. One that contradicts another is kept too: it may be in a quorum.
+void ProofOfStake::note(const Vote& vote, const chain::Electorate& electorate, Out& out) {
+  Heard& all = is_proposal(vote) ? proposals_ : votes_;
+  if (!all.contains(vote.validator))
+    std::erase_if(all, [&](const auto& each) { return electorate.find(each.first) == nullptr; });
+  std::vector<Vote>& before = all[vote.validator];
+  if (std::ranges::any_of(before, [&](const Vote& each) { return is_for(each, {vote.source, vote.target}); }))
+    return;
   const auto broken = std::ranges::find_if(before, [&](const Vote& each) { return contradict(each, vote); });
-  if (broken != before.end()) convict({*broken, vote}, out);
-  before.push_back(vote);
-  // A validator may never vote from an older source again, so the votes that justified one must not be lost.
-  (void)out.persist({PutRecord{heard_prefix + vote.signature.str(), codec::encode(vote)}});
-  links_[{vote.source, vote.target}].insert(vote.validator);
-  justify(env, out);
+  if (broken != before.end()) convict({*broken, vote, electorate.find(vote.validator)->key}, out);
+  before.push_back(*codec::decode<Vote>(codec::encode(vote)));  // without the message that it came in
+  if (before.size() > most_remembered)
+    before.erase(std::ranges::min_element(before, {}, [](const Vote& each) { return each.target.height; }));
 }
 
 void ProofOfStake::convict(const Evidence& evidence, Out& out) {
-  if (!convicted_.try_emplace(evidence.one.validator, evidence).second) return;
+  if (convicted_.contains(evidence.one.validator) || !host().at_stake(evidence.key)) return;
+  std::erase_if(convicted_, [this](const auto& each) { return !host().at_stake(each.second.key); });
+  convicted_[evidence.one.validator] = evidence;
   out.emit(chain::Slashed{evidence.one.validator});
   to_all(chain::Word{codec::encode(Word(evidence))}, out);
 }
-
-// A link with two thirds of all stake from a justified checkpoint justifies its target, and makes its source
-// final if they follow each other.
-void ProofOfStake::justify(Env& env, Out& out) {
-  for (bool more = true; more;) {
-    more = false;
-    for (const auto& [link, voters] : links_) {
-      std::uint64_t weight = 0;
-      for (const NodeId node : voters) weight += stake(node);
-      if (weight * 3 <= all_stake() * 2 || !justified_.contains(link.first)) continue;
-      more = justified_.insert(link.second).second || more;
-      if (link.second.height == link.first.height + epoch && final_.height < link.first.height)
-        final_ = link.first;
-    }
-  }
-  std::erase_if(links_, [&](const auto& each) { return each.first.second.height + epoch < final_.height; });
-  if (const auto* best = ledger_.find(justified_.rbegin()->id.str()); best != nullptr) reconsider(env, out);
-  finalise(out);
-}
-
-std::uint64_t ProofOfStake::final_height() { return ledger_.on_chain(final_.id.str()) ? final_.height : 0; }
 
 std::unique_ptr<chain::Protocol> make_pos(const chain::Settings& settings, Recovered recovered) {
   return std::make_unique<Erased<ProofOfStake>>(std::in_place, settings, recovered);

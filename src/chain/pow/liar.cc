@@ -25,7 +25,7 @@ class SecretMiner final : public ProofOfWork {
     const std::uint64_t own = ledger_.find(ledger_.head())->weight;
     if (!shown_ && theirs_.height > depth() + 1 && own > theirs_.weight) {
       shown_ = true;
-      to_all(chain::Hello{Bytes::copy(ledger_.head())}, out);
+      to_all(hello(ledger_.head()), out);
     }
     ProofOfWork::tick(env, out);
   }

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include <boost/describe.hpp>
@@ -20,34 +21,40 @@ struct Seal {
 BOOST_DESCRIBE_STRUCT(Seal, (), (target, nonce))
 
 struct Options {
-  std::uint64_t depth = 6;      // blocks on top of a final one
-  Duration spacing = 200ms;     // between blocks, aimed at
-  std::uint64_t retarget = 16;  // blocks between two changes of the target
-  std::uint64_t hashes = 8;     // a turn, for each unit of power
+  std::uint64_t depth = 6;       // blocks on top of a final one
+  Duration spacing = 200ms;      // between blocks, aimed at
+  std::uint64_t retarget = 16;   // blocks between two changes of the target
+  std::uint64_t hashes = 8;      // a turn, for each unit of power
+  std::uint64_t difficulty = 0;  // hashes for a block, at first and at least; 0: what all do in `spacing`
+  Duration ahead = 2h;           // of this node's clock, at most
+  bool restless = false;         // a turn begins as soon as the last one has ended
 };
 
 class ProofOfWork : public chain::Follower {
  public:
-  ProofOfWork(const chain::Settings& settings, Options options, const Recovered& recovered);
+  ProofOfWork(const chain::Settings& settings, Options options, const Recovered& recovered,
+              chain::Host* host = nullptr);
 
  protected:
   [[nodiscard]] bool counts(const chain::Block& block, const chain::Ledger::Known& parent) override;
   [[nodiscard]] std::uint64_t weight(const chain::Block& block) const override;
-  [[nodiscard]] std::uint64_t final_height() override;
-  // The most work counts, whatever was taken for final: that is a matter of chance.
-  [[nodiscard]] std::uint64_t floor() const override { return 0; }
+  [[nodiscard]] bool tally(chain::Ledger::Known& known, const chain::Ledger::Known& parent) override;
+  [[nodiscard]] bool by_chance() const override { return true; }
   void tick(Env& env, Out& out) override;
+  void changed(Env& env, Out& out) override;
   [[nodiscard]] Duration interval() const override { return settings().round_trip; }
   [[nodiscard]] std::uint64_t depth() const { return options_.depth; }
 
  private:
+  struct Search;
   [[nodiscard]] std::uint64_t target_behind(const chain::Ledger::Known& parent) const;
-  [[nodiscard]] std::uint64_t median_time(const chain::Ledger::Known& last) const;
+  void mine(Env& env, Out& out);
 
   Options options_;
-  std::uint64_t first_target_;  // and the easiest: what all power together takes `spacing` for
+  std::uint64_t first_target_ = 0;  // and the easiest
   std::uint64_t nonce_ = 0;
-  std::uint64_t now_ = 0;  // as of the last turn
+  std::optional<chain::Block> draft_;  // that it mines
+  std::shared_ptr<Search> search_;     // that is under way
 };
 
 [[nodiscard]] std::unique_ptr<chain::Protocol> make_pow(const chain::Settings& settings, Recovered recovered);
