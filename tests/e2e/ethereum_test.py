@@ -3,15 +3,14 @@
 import json
 import re
 import shlex
-import subprocess
 import sys
 import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from cluster import QUORATE, Cluster, run, wait_for
-from ledger import BASE_FEE, ETHER, Network, Node, Rpc, Wallet, WebSocket, genesis_for, hash_of, keccak, raw, request, rlp
+from cluster import Cluster, run, wait_for
+from ledger import BASE_FEE, ETHER, Network, Node, Rpc, Wallet, WebSocket, genesis_for, hash_of, keccak, quorate, raw, request, rlp
 
 ALICE, BOB = Wallet('alice'), Wallet('bob')
 COUNTER, ENDLESS, REVERTING, CLOCK, NOBODY = (f'0x{number:040x}' for number in range(0xc0, 0xc5))
@@ -23,10 +22,6 @@ GENESIS = genesis_for(ALICE.address, contracts={
 
 def word(number: int) -> str:
     return f'0x{number:064x}'
-
-
-def quorate(*words: object) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([QUORATE, *map(str, words)], text=True, capture_output=True, timeout=120, check=False)
 
 
 def a_contract_is_deployed_called_and_read_at_every_block() -> None:
@@ -90,6 +85,20 @@ def what_is_wrong_is_named() -> None:
         assert node.http('POST', '/', json.dumps(request('eth_chainId')), {'Origin': 'http://pages.example'})[0] == 403
         assert WebSocket(node.port, 'Origin: http://pages.example\r\n').status == 403
         assert node.http('GET', '/health') == (200, b'ok\n') and b'\nquorate_ledger_block 1\n' in node.http('GET', '/metrics')[1]
+
+
+def a_request_has_at_most_4_mib() -> None:
+    with Network(GENESIS) as network:
+        [node] = network.start()
+        fitting = json.dumps(request('eth_chainId')).ljust(4 << 20)
+        assert 'result' in json.loads(node.http('POST', '/', fitting)[1])
+        assert node.http('POST', '/', None, {'Content-Length': str(len(fitting) + 1)})[0] == 413
+        socket = WebSocket(node.port)
+        socket.send_text(fitting)
+        assert 'result' in socket.receive()
+        socket.send_text(fitting + ' ')
+        assert socket.receive()['error'] == {'code': -32005, 'message': 'a request has at most 4 MiB'}
+        assert socket.call('eth_blockNumber') == '0x0'
 
 
 def a_later_nonce_waits_and_may_be_replaced() -> None:
@@ -270,7 +279,8 @@ TESTS = [a_contract_is_deployed_called_and_read_at_every_block, what_is_wrong_is
          subscriptions_tell_of_each_block_in_order, an_endless_contract_stalls_nothing, raft_outlives_its_leader,
          pbft_outlives_its_leader, hotstuff_outlives_its_leader, one_member_can_not_choose_the_genesis_among_liars,
          a_bad_genesis_keeps_the_node_from_starting, a_dead_member_is_replaced_and_a_snapshot_is_restored,
-         a_member_joins_among_liars, filters_share_a_bounded_room, dev_prints_accounts_and_commands_that_work]
+         a_member_joins_among_liars, filters_share_a_bounded_room, a_request_has_at_most_4_mib,
+         dev_prints_accounts_and_commands_that_work]
 
 if __name__ == '__main__':
     sys.exit(run([test for test in TESTS if all(given in test.__name__ for given in sys.argv[1:])]))

@@ -16,6 +16,11 @@ NETTLE, SECP = ctypes.CDLL('libnettle.so'), ctypes.CDLL('libsecp256k1.so')
 SECP.secp256k1_context_create.restype = ctypes.c_void_p
 SIGNING = ctypes.c_void_p(SECP.secp256k1_context_create(1))
 CHAIN, BASE_FEE, ETHER = 4711, 7, 10**18
+STAKE = ETHER // 100  # of each first validator
+
+
+def quorate(*words: object) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([QUORATE, *map(str, words)], text=True, capture_output=True, timeout=300, check=False)
 
 
 def keccak(text: bytes) -> bytes:
@@ -124,8 +129,11 @@ class WebSocket:
             pass
 
     def send(self, message: Any) -> None:
-        text = json.dumps(message, indent=1).encode()
-        self.socket.sendall(struct.pack('>BBH4x', 0x81, 0xfe, len(text)) + text)  # a mask of zeroes
+        self.send_text(json.dumps(message, indent=1))
+
+    def send_text(self, text: str) -> None:
+        form, kind = ('>BBH4x', 0xfe) if len(text) < 1 << 16 else ('>BBQ4x', 0xff)  # a mask of zeroes
+        self.socket.sendall(struct.pack(form, 0x81, kind, len(text)) + text.encode())
 
     def receive(self) -> Any:
         size = self.file.read(2)[1]
@@ -163,6 +171,9 @@ class Node(Rpc):
         assert self.running(), self.log.read_text()
         return bool(self.call('eth_blockNumber'))
 
+    def chain(self) -> Any:
+        return self.call('quorate_status')['chain']
+
     def kill(self) -> None:
         assert self.process is not None
         self.process.kill()
@@ -199,3 +210,41 @@ class Network:
     def __exit__(self, *_: object) -> None:
         with self.temporary:
             stop(*(node.process for node in self.nodes))
+
+
+class Chain(Network):
+    """Each node has a funded account, and mines for it or has its key. The first `validators` of them have a stake."""
+
+    def __init__(self, genesis: Any, count: int, protocol: str, settings: str = '', below: Path | None = None,
+                 validators: int | None = None, **terms: Any) -> None:
+        super().__init__({}, count, protocol, below=below)
+        self.protocol, self.settings, self.founders = protocol, settings, count
+        addresses = [self.wallet(node).address for node in self.nodes]
+        stakes = {'minimumStake': str(STAKE), 'validators': dict.fromkeys(addresses[:validators], str(STAKE))}
+        terms = {'blockMilliseconds': 200, **({'depth': 10} if protocol == 'pow' else stakes), **terms}
+        self.hash_rate = 100_000 // terms['blockMilliseconds']
+        (self.folder / 'genesis.json').write_text(json.dumps({
+            **genesis, 'config': {**genesis['config'], 'quorate': terms}, 'difficulty': 100 * count,
+            'alloc': {**genesis_for(*addresses)['alloc'], **genesis['alloc']}}))
+        self.configure()
+
+    def wallet(self, node: Node) -> Wallet:
+        return Wallet(node.name)
+
+    def key_file(self, node: Node) -> Path:
+        return self.folder / f'{node.name}.key'
+
+    def configure(self) -> None:
+        peers = json.dumps([f'{number + 1}=127.0.0.1:{node.peer}' for number, node in enumerate(self.nodes)])
+        for number, node in enumerate(self.nodes):
+            wallet = self.wallet(node)
+            self.key_file(node).write_text(wallet.secret.hex())
+            own = f'miner = "{wallet.address}"\nhash_rate = {self.hash_rate}' if self.protocol == 'pow' else f'key_file = "{node.name}.key"'
+            node.configure(f'id = {number + 1}\npeers = {peers}\njoin = {json.dumps(number >= self.founders)}', self.protocol,
+                           f'genesis = "genesis.json"\n{own}\n{self.settings}')
+
+    def add(self) -> Node:
+        """The others know it from their next start on."""
+        self.nodes.append(Node(self.folder, len(self.nodes) + 1))
+        self.configure()
+        return self.nodes[-1]

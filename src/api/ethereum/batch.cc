@@ -80,7 +80,9 @@ bool Batch::work() {
     ledger_.pace.spend(10);
     const std::size_t index = next_++;
     try {
+      ledger_.oldest_named = ledger_.model.head() ? ledger_.height() : 0;
       Plan planned = plan(requests_[index]);
+      oldest_named_ = ledger_.oldest_named;
       if (auto* result = std::get_if<std::string>(&planned)) {
         note(index, std::move(*result));
       } else if (const auto* later = std::get_if<Later>(&planned)) {
@@ -104,8 +106,9 @@ bool Batch::work() {
 }
 
 bool Batch::go_on() {
-  if (!steps_->go_on()) return false;
-  note(next_ - 1, steps_->result());
+  const bool pruned = oldest_named_ < ledger_.model.earliest();
+  if (!pruned && !steps_->go_on()) return false;
+  note(next_ - 1, pruned ? std::unexpected(ledger_.pruned()) : steps_->result());
   steps_.reset();
   return true;
 }
@@ -125,13 +128,16 @@ Plan Batch::plan(const boost::json::value& request) {
   const auto asker = asker_.lock();
   if (bytes_ > most_answer_bytes) throw Error{Error::over_limit, "the answers to this batch exceed 25 MiB"};
   if (backlog_->full()) throw Error{Error::over_limit, port_is_full};
+  if (std::string progress = method->name == "eth_syncing" ? ledger_.backend.syncing() : "";
+      !progress.empty())
+    return progress;
   if (method->needs == Method::Needs::operator_) {
     if (std::string why = asker->why_no_operator(); !why.empty()) throw Error{Error::refused, std::move(why)};
   } else if (method->needs != Method::Needs::nothing) {
     if (!current_ && (method->needs == Method::Needs::current || !ledger_.model.head()))
       throw Error{Error::unavailable,
                   "too few members answered in time, so this node may lack the latest block"};
-    if (std::string why = ledger_.sequencer.obstacle(); !why.empty())
+    if (std::string why = ledger_.backend.obstacle(); !why.empty())
       throw Error{Error::unavailable, std::move(why)};
   }
   if (method->plan != nullptr) return method->plan(ledger_, params);

@@ -55,6 +55,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
   bool current_ = true;  // false: too few members answered
   std::size_t next_ = 0;
   std::optional<models::Steps<Answer>> steps_;  // of the request in front of the next
+  std::uint64_t oldest_named_ = 0;              // by it
   std::vector<std::string> answers_;
   std::size_t answered_ = 0;
   std::size_t bytes_ = 0;

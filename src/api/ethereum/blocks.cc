@@ -62,7 +62,7 @@ Plan transaction_by_hash(Ledger& ledger, const Given& params) {
     const auto block = ledger.block(at->block);
     return transaction_json(ledger.record(at->block, at->index).transaction, &*block, at->index);
   }
-  const model::Transaction* pooled = ledger.sequencer.pool().find(hash);
+  const model::Transaction* pooled = ledger.intake.pool.find(hash);
   return pooled != nullptr ? transaction_json(*pooled, nullptr, 0) : "null";
 }
 
@@ -127,7 +127,9 @@ Stepwise<Answer> fees_of(Ledger& ledger, std::uint64_t first, std::uint64_t coun
 
 Plan fee_history(Ledger& ledger, const Given& params) {
   const std::uint64_t end = ledger.existing(params[1]).header.number + 1;
-  const std::uint64_t count = std::min({params[0].number(), end, std::uint64_t{1024}});
+  const std::uint64_t count =
+      std::min({params[0].number(), end - ledger.model.earliest(), std::uint64_t{1024}});
+  ledger.oldest_named = end - count;
   std::vector<double> percentiles;
   for (std::size_t i = 0; i < params[2].size(); ++i) {
     const double next = params[2][i].fraction();

@@ -59,7 +59,7 @@ Trial trial_of(const Ledger& ledger, const Given& params, bool ahead) {
   const bool next = params[1].is("pending") || (ahead && base.header.number == ledger.height());
   Trial trial;
   trial.state = base.header.number;
-  trial.block = (next ? base.successor(ledger.sequencer.next_timestamp()) : base.header)
+  trial.block = (next ? base.successor(ledger.backend.next_timestamp()) : base.header)
                     .environment(ledger.model.chain_id());
   model::Transaction& transaction = trial.transaction = transaction_in(params[0], trial.block);
   if (!transaction.fee_cap && !transaction.tip)

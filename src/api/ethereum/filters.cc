@@ -75,7 +75,7 @@ Stepwise<FoundLogs> search_logs(Ledger& ledger, const Criteria& criteria, std::u
   if (emitters.empty()) emitters.emplace_back();
   FoundLogs found;
   std::size_t bytes = 0;
-  for (found.next = from; found.next <= to;) {
+  for (found.next = std::max(from, ledger.model.earliest()); found.next <= to;) {
     std::set<model::Location> places;
     std::uint64_t covered = to;
     for (const auto& emitter : emitters) {
@@ -92,6 +92,7 @@ Stepwise<FoundLogs> search_logs(Ledger& ledger, const Criteria& criteria, std::u
         found.next = place.block;
         if (found.logs.size() >= most_logs || bytes >= most_answer_bytes / 2) co_return found;
         block = ledger.block(place.block);
+        if (!block) continue;  // pruned meanwhile
       }
       const model::Record record = ledger.record(place.block, place.index);
       for (std::size_t log = 0; log < record.logs.size(); ++log) {
@@ -117,6 +118,7 @@ Stepwise<Answer> all_logs(Ledger& ledger, Criteria criteria) {
   const std::uint64_t from = criteria.from.value_or(ledger.height());
   const std::uint64_t to = std::min(criteria.to.value_or(UINT64_MAX), ledger.height());
   const FoundLogs found = co_await search_logs(ledger, criteria, from, to);
+  if (from < ledger.model.earliest()) co_return std::unexpected(ledger.pruned());
   if (found.next > to) co_return listed(found.logs);
   co_return failure(Error::over_limit,
                     "query returned more than 10000 results or 12 MiB. Try with this block range [" +
@@ -144,11 +146,11 @@ Plan logs_of_filter(Ledger& ledger, const Given& params) {
 Filter::Filter(const Ledger& ledger, Kind its_kind, const Given& criteria)
     : kind(its_kind),
       wanted(criteria_in(ledger, criteria)),
-      next(kind == Kind::arrivals ? ledger.sequencer.arrivals() : ledger.height() + 1),
+      next(kind == Kind::arrivals ? ledger.intake.arrivals() : ledger.height() + 1),
       room(ledger.filters.reserve(wanted)) {}
 
 bool Filter::behind(const Ledger& ledger) const {
-  return kind == Kind::arrivals ? next < ledger.sequencer.arrivals() : next <= ledger.height();
+  return kind == Kind::arrivals ? next < ledger.intake.arrivals() : next <= ledger.height();
 }
 
 Stepwise<std::vector<std::string>> take_changes(Ledger& ledger, std::shared_ptr<Filter> filter) {
@@ -156,9 +158,9 @@ Stepwise<std::vector<std::string>> take_changes(Ledger& ledger, std::shared_ptr<
   std::uint64_t next = filter->next;
   const std::uint64_t height = ledger.height();
   if (filter->kind == Filter::Kind::arrivals) {
-    for (const Hash& hash : ledger.sequencer.arrived_since(next)) changes.push_back(json_data(hash.view()));
+    for (const Hash& hash : ledger.intake.arrived_since(next)) changes.push_back(json_data(hash.view()));
     ledger.pace.spend(changes.size());
-    next = ledger.sequencer.arrivals();
+    next = ledger.intake.arrivals();
   } else if (filter->kind == Filter::Kind::logs) {
     const Criteria& wanted = filter->wanted;
     const std::uint64_t from = std::max(next, wanted.from.value_or(0)),
@@ -168,9 +170,11 @@ Stepwise<std::vector<std::string>> take_changes(Ledger& ledger, std::shared_ptr<
     next = found.next > to ? height + 1 : found.next;
   } else {
     for (; next <= height && changes.size() < blocks_in_a_poll; ++next) {
-      const model::Block block = *ledger.block(next);
-      changes.push_back(filter->kind == Filter::Kind::headers ? header_fields(block).end()
-                                                              : json_data(block.hash.view()));
+      next = std::clamp(ledger.model.earliest(), next, height);
+      if (const auto block = ledger.block(next)) {
+        changes.push_back(filter->kind == Filter::Kind::headers ? header_fields(*block).end()
+                                                                : json_data(block->hash.view()));
+      }
       co_await Pause(ledger.pace);
     }
   }

@@ -34,7 +34,7 @@ void check_config(const Given& config, std::uint64_t timestamp) {
       (void)value.flag();  // it says nothing of a chain that begins behind that fork
     } else if (key == "blobSchedule") {
       value.has_only({"cancun"});  // go-ethereum demands it. Its bounds hold, since no block has blobs
-    } else if (key != "chainId") {
+    } else if (key != "chainId" && key != "quorate") {
       value.fail("is not supported: this ledger has the rules of Cancun");
     }
   }
@@ -56,6 +56,30 @@ model::Genesis::Allocation read_allocation(const Given& given) {
   return account;
 }
 
+model::Terms read_terms(const Given& given) {
+  given.has_only({"blockMilliseconds", "depth", "seats", "missedTurns", "unbondingSeconds", "minimumStake",
+                  "validators"});
+  const auto positive = [&given](const char* key) {
+    const Given field = given.field(key);
+    if (field && !field.word()) field.fail("must not be 0");
+    return field;
+  };
+  model::Terms terms{positive("blockMilliseconds").number_or(0),
+                     positive("depth").number_or(0),
+                     positive("seats").number_or(0),
+                     positive("missedTurns").number_or(0),
+                     positive("unbondingSeconds").number_or(0),
+                     positive("minimumStake").word_or(0)};
+  const Given validators = given.field("validators");
+  for (const std::string_view key : validators.keys()) {
+    const auto address = parse_fixed<Address>(key);
+    if (!address) validators.field(key).fail("is no address: one has 40 hexadecimal digits");
+    if (!terms.validators.emplace(*address, validators.field(key).word()).second)
+      validators.field(key).fail("is there twice");
+  }
+  return terms;
+}
+
 model::Genesis read_genesis(const Given& file) {
   file.has_only({"config", "nonce", "timestamp", "extraData", "gasLimit", "difficulty", "mixHash", "coinbase",
                  "alloc", "number", "gasUsed", "parentHash", "baseFeePerGas", "excessBlobGas",
@@ -65,6 +89,7 @@ model::Genesis read_genesis(const Given& file) {
   genesis.chain_id = file.field("config").field("chainId").number();
   header.timestamp = file.field("timestamp").number_or(0);
   check_config(file.field("config"), header.timestamp);
+  if (const Given terms = file.field("config").field("quorate")) genesis.terms = read_terms(terms);
   header.nonce = model::Fixed<8>::of(Word(file.field("nonce").number_or(0)));
   header.gas_limit = file.field("gasLimit").number();
   header.difficulty = file.field("difficulty").word_or(0);

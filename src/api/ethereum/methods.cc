@@ -13,8 +13,7 @@ model::Store::View state_at(const Ledger& ledger, const Given& block) {
 Plan transaction_count(Ledger& ledger, const Given& params) {
   const Address address = params[0].address();
   const std::uint64_t next = state_at(ledger, params[1]).account(address).nonce.low();
-  return json_quantity(params[1].is("pending") ? ledger.sequencer.pool().next_free_nonce(address, next)
-                                               : next);
+  return json_quantity(params[1].is("pending") ? ledger.intake.pool.next_free_nonce(address, next) : next);
 }
 
 Plan code_of_account(Ledger& ledger, const Given& params) {
@@ -25,8 +24,8 @@ Plan code_of_account(Ledger& ledger, const Given& params) {
 
 Plan send_raw(Ledger& ledger, const Given& params) {
   ledger.pace.spend(60);  // for its signature
-  return Later([&sequencer = ledger.sequencer, raw = Bytes::adopt(params[0].data())](Reply reply) {
-    sequencer.submit(raw, std::move(reply));
+  return Later([&backend = ledger.backend, raw = Bytes::adopt(params[0].data())](Reply reply) {
+    backend.submit(raw, std::move(reply));
   });
 }
 
@@ -38,14 +37,14 @@ Plan keeps_no_keys(Ledger&, const Given&) {
 
 Plan node_status(Ledger& ledger, const Given&) {
   Object fields;
-  fields.json("log", ledger.backend.standing());
-  if (const std::string obstacle = ledger.sequencer.obstacle(); !obstacle.empty())
+  ledger.backend.describe(fields);
+  if (const std::string obstacle = ledger.backend.obstacle(); !obstacle.empty())
     return fields.text("obstacle", obstacle).end();
   const model::Block& head = *ledger.model.head();
   fields.json("chainId", std::to_string(ledger.model.chain_id()))
       .json("block", std::to_string(head.header.number));
   fields.data("hash", head.hash.view()).json("timestamp", std::to_string(head.header.timestamp));
-  const model::Pool& pool = ledger.sequencer.pool();
+  const model::Pool& pool = ledger.intake.pool;
   return fields.json("pending", std::to_string(pool.due()))
       .json("queued", std::to_string(pool.waiting()))
       .end();
@@ -70,7 +69,7 @@ constexpr Method node_methods[] = {
      [](Ledger& ledger, const Given&) -> Plan { return json_text(std::to_string(ledger.model.chain_id())); }},
     {"eth_chainId", 0, genesis,
      [](Ledger& ledger, const Given&) -> Plan { return json_quantity(ledger.model.chain_id()); }},
-    // A node that lags answers when it has caught up.
+    // Behind a log, a node that lags answers when it has caught up.
     {"eth_syncing", 0, current, [](Ledger&, const Given&) -> Plan { return "false"; }},
     {"eth_accounts", 0, nothing, [](Ledger&, const Given&) -> Plan { return "[]"; }},
     {"eth_sendTransaction", 1, nothing, &keeps_no_keys},
@@ -96,7 +95,7 @@ constexpr Method node_methods[] = {
     {"eth_unsubscribe", 1, nothing},
     {"txpool_status", 0, nothing,
      [](Ledger& ledger, const Given&) -> Plan {
-       const model::Pool& pool = ledger.sequencer.pool();
+       const model::Pool& pool = ledger.intake.pool;
        return Object().quantity("pending", pool.due()).quantity("queued", pool.waiting()).end();
      }},
     {"quorate_status", 0, nothing, &node_status},
@@ -118,20 +117,32 @@ const Method* find_method(std::string_view name) {
 
 std::optional<model::Block> Ledger::block(std::uint64_t number) const {
   pace.spend(3);
+  oldest_named = std::min(oldest_named, number);
+  if (number < model.earliest()) return std::nullopt;
   if (number >= height()) return number == height() ? model.head() : std::nullopt;
   return store().block(number);
+}
+
+Error Ledger::pruned() const {
+  return {Error::refused, "pruned history unavailable: this node has the blocks from " +
+                              std::to_string(model.earliest()) + " on"};
 }
 
 // Every block is final, and no block is built ahead. So four tags mean the same.
 std::uint64_t Ledger::number_of(const Given& given) const {
   if (!given || given.is("latest") || given.is("finalized") || given.is("safe") || given.is("pending"))
     return height();
-  if (given.is("earliest")) return 0;
-  const auto of_hash = [this](const Given& hash) {
-    return store().find_block(hash.hash()).value_or(UINT64_MAX);
+  const auto kept = [this](std::uint64_t number) {
+    if (number < model.earliest()) throw pruned();
+    oldest_named = std::min(oldest_named, number);
+    return number;
   };
+  const auto of_hash = [&](const Given& hash) {
+    return kept(store().find_block(hash.hash()).value_or(UINT64_MAX));
+  };
+  if (given.is("earliest")) return kept(model.earliest());
   if (!given.is_object())
-    return given.is_text() && given.text().size() == 66 ? of_hash(given) : given.number();
+    return given.is_text() && given.text().size() == 66 ? of_hash(given) : kept(given.number());
   given.has_only({"blockHash", "blockNumber", "requireCanonical"});
   const Given hash = given.field("blockHash"), number = given.field("blockNumber");
   if (!hash == !number) given.fail("must have either blockHash or blockNumber");

@@ -4,8 +4,8 @@
 #include <span>
 #include <variant>
 
+#include "api/ethereum/backend.h"
 #include "api/ethereum/given.h"
-#include "api/ethereum/sequencer.h"
 
 namespace quorate::api::ethereum {
 
@@ -19,10 +19,12 @@ class Filters;
 // What methods work on. It outlives their steps.
 struct Ledger {
   Backend& backend;
-  const model::EthereumModel& model;
-  Sequencer& sequencer;
+  const model::Books& model;
+  const model::Intake& intake;
   Filters& filters;
   models::Pace& pace;
+  mutable std::uint64_t oldest_named =
+      0;  // by the request at hand. It fails if that block is pruned meanwhile
 
   [[nodiscard]] const model::Store& store() const { return model.store(); }
   [[nodiscard]] std::uint64_t height() const { return model.head()->header.number; }
@@ -30,6 +32,7 @@ struct Ledger {
   // Of a number, a tag, a hash or an object of EIP-1898. It may be above the height; absent means the latest.
   [[nodiscard]] std::uint64_t number_of(const Given& block) const;
   [[nodiscard]] model::Block existing(const Given& block) const;
+  [[nodiscard]] Error pruned() const;
   [[nodiscard]] model::Record record(std::uint64_t block, std::uint64_t index) const;
 };
 

@@ -19,7 +19,7 @@ class Download final : public http::Receiver {
     backend_.read([self = boost::intrusive_ptr(this)](const replica::Outcome<Index>& outcome) {
       if (self->exchange_ == nullptr) return;
       if (!outcome) return answer_in_text(*self->exchange_, 503, "too few members answered in time\n");
-      if (!self->backend_.model().head())
+      if (!self->backend_.books().head())
         return answer_in_text(*self->exchange_, 503, "the ledger has no genesis yet\n");
       self->backend_.begin_backup(
           [self](std::unique_ptr<storage::BackupWriter> writer) { self->begin(std::move(writer)); });
@@ -78,12 +78,12 @@ Port::Port(boost::asio::io_context& io, Backend& backend, Settings settings, htt
     : settings_(std::move(settings)),
       access_(std::move(rules)),
       pages_(pages),
-      sequencer_(io, backend, settings_.keyspace,
-                 [this] {
-                   for (Conversation* each : sockets_) each->tell_news();
-                 }),
       turns_(io),
-      ledger_{backend, backend.model(), sequencer_, filters_, turns_.pace()} {}
+      ledger_{backend, backend.books(), backend.intake(), filters_, turns_.pace()} {}
+
+void Port::tell_news() {
+  for (Conversation* each : sockets_) each->tell_news();
+}
 
 bool Port::speaks_websocket(const http::Exchange& exchange) {
   return exchange.path() == "/" && access_.allows_websocket(exchange);
@@ -97,6 +97,8 @@ void Port::handle(http::Exchange& exchange) {
   if (snapshot) {
     if (const std::string why = why_no_operator(exchange); !why.empty())
       return answer_in_text(exchange, 403, why + "\n");
+    if (const std::string why = ledger_.backend.why_no_backup(); !why.empty())
+      return answer_in_text(exchange, 501, why + "\n");
     if (backups_.use_count() > most_backups)
       return answer_in_text(exchange, 429, "too many snapshots are being taken at this node\n");
     return exchange.accept(new Download(ledger_.backend, exchange, backups_));
@@ -117,7 +119,6 @@ std::string Port::why_no_operator(const http::Exchange& exchange) const {
 }
 
 void Port::stop() {
-  sequencer_.stop();
   while (!sockets_.empty()) (*sockets_.begin())->hang_up();
 }
 

@@ -28,10 +28,9 @@ class Port final : public http::Handler {
 
   void handle(http::Exchange& exchange) override;
   bool speaks_websocket(const http::Exchange& exchange) override;
+  void tell_news();  // the head has moved, or the pool has taken a transaction
   void stop();
 
-  [[nodiscard]] Sequencer& sequencer() { return sequencer_; }
-  [[nodiscard]] const Sequencer& sequencer() const { return sequencer_; }
   [[nodiscard]] std::uint64_t messages() const { return messages_; }
 
  private:
@@ -42,7 +41,6 @@ class Port final : public http::Handler {
   http::Access access_;
   http::Handler& pages_;
   Filters filters_;
-  Sequencer sequencer_;
   Turns turns_;
   Ledger ledger_;
   std::set<Conversation*> sockets_;

@@ -70,6 +70,12 @@ std::optional<std::string> parse_data(std::string_view text) {
   return bytes;
 }
 
+std::optional<Address> parse_address(std::string_view text) {
+  const auto address = parse_fixed<Address>(text);
+  const bool mixed = text.find_first_of("abcdef") != text.npos && text.find_first_of("ABCDEF") != text.npos;
+  return address && (!mixed || text.ends_with(checksummed(*address).substr(2))) ? address : std::nullopt;
+}
+
 std::optional<Word> parse_quantity(std::string_view text) {
   const int base = take_0x(text) ? 16 : 10;
   if (text.empty() || text.size() > 100) return std::nullopt;

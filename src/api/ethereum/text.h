@@ -29,6 +29,9 @@ template <class Sized>
   return bytes && bytes->size() == Sized::size ? std::optional(Sized::of(*bytes)) : std::nullopt;
 }
 
+// One in both cases must have its checksum.
+[[nodiscard]] std::optional<Address> parse_address(std::string_view text);
+
 // Writes a JSON object. Names are plain words.
 class Object {
  public:

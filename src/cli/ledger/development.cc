@@ -1,45 +1,32 @@
 #include <boost/json/parse.hpp>
 #include <fmt/format.h>
 
-#include "api/consul/checks/fetch.h"
 #include "api/ethereum/text.h"
+#include "cli/dev/http_probe.h"
 #include "cli/ledger/ledger.h"
 #include "models/ethereum/genesis.h"
 
 namespace quorate::cli {
 namespace {
 
-class LedgerProbe final : public DevProbe {
+class LedgerProbe final : public HttpProbe {
  public:
-  LedgerProbe(const DevPlan& plan, const DevNode& node) {
-    request_.method = "POST";
-    request_.url =
-        api::checks::parse_url(fmt::format("http{}://127.0.0.1:{}/", plan.tls ? "s" : "", node.client))
-            .value();
-    request_.body = R"({"jsonrpc":"2.0","id":1,"method":"quorate_status"})";
-    if (!plan.tls) return;
-    tls::Settings settings;
-    settings.ca = plan.certificate();
-    tls_ = tls::Context::open(tls::Side::client, std::move(settings)).value_or(nullptr);
-  }
+  LedgerProbe(const DevPlan& plan, const DevNode& node)
+      : HttpProbe(plan, node, "/", R"({"jsonrpc":"2.0","id":1,"method":"quorate_status"})") {}
 
-  // A node counts as up once it has the genesis.
-  std::optional<Sighting> ask() override try {
-    const auto answer = api::checks::fetch(request_, {tls_, 200ms, 400ms, 1U << 20U});
-    if (!answer) return std::nullopt;
-    const auto status = boost::json::parse(answer->body).at("result");
+  // A node counts as up once it serves the ledger.
+  std::optional<Sighting> read(const std::string& answer) const override {
+    const auto status = boost::json::parse(answer).at("result");
+    const auto block = status.at("block").to_number<std::uint64_t>();
+    if (const auto* chain = status.as_object().if_contains("chain"))
+      return Sighting{
+          .revision = block, .applied = chain->at("height").to_number<std::uint64_t>(), .chain = true};
     const auto& log = status.at("log");
     const auto* leader = log.at("leader").if_string();
     return Sighting{leader != nullptr ? std::stoull(leader->c_str()) : 0,
-                    log.at("term").to_number<std::uint64_t>(), status.at("block").to_number<std::uint64_t>(),
+                    log.at("term").to_number<std::uint64_t>(), block,
                     log.at("applied").to_number<std::uint64_t>()};
-  } catch (const std::exception&) {
-    return std::nullopt;
   }
-
- private:
-  api::checks::HttpRequest request_;
-  std::shared_ptr<tls::Context> tls_;
 };
 
 }  // namespace

@@ -62,8 +62,8 @@ class Builder {
     co_return true;
   }
 
-  Stepwise<bool> seal() {
-    if (transactions_.empty()) co_return false;
+  Stepwise<bool> seal(bool even_empty) {
+    if (transactions_.empty() && !even_empty) co_return false;
     for (const auto& [emitter, indexes] : logged_) {
       store_.add_logs(emitter, indexes);
       pace_.spend(1);
@@ -128,7 +128,7 @@ Stepwise<bool> found(Store& store, Genesis genesis, Pace& pace) {
 }
 
 Stepwise<std::vector<Refusal>> append_block(Store& store, Header header, std::vector<Bytes> transactions,
-                                            const PoolHooks& hooks, Pace& pace) {
+                                            const PoolHooks& hooks, Pace& pace, bool even_empty) {
   Builder builder(store, header, hooks, pace);
   std::vector<Refusal> verdicts;
   for (const Bytes& raw : transactions) {
@@ -137,7 +137,7 @@ Stepwise<std::vector<Refusal>> append_block(Store& store, Header header, std::ve
     if (transaction) co_await builder.include(std::move(*transaction));
     co_await Pause(pace);
   }
-  co_await builder.seal();
+  co_await builder.seal(even_empty);
   co_return verdicts;
 }
 

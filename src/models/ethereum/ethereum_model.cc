@@ -35,11 +35,6 @@ std::optional<Bundle> Bundle::of(const Bytes& command) {
   return bundle;
 }
 
-std::optional<Location> EthereumModel::find_transaction(const Hash& hash) const {
-  const auto location = store_.find_transaction(hash);
-  return location && head_ && location->block <= head_->header.number ? location : std::nullopt;
-}
-
 void EthereumModel::open(storage::Engine& state) {
   steps_.reset();
   store_.open(state);

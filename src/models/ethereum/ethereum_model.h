@@ -4,7 +4,6 @@
 // voters' clocks. So an honest member stands behind both.
 #pragma once
 
-#include <functional>
 #include <map>
 #include <optional>
 #include <span>
@@ -14,9 +13,6 @@
 #include "models/wary.h"
 
 namespace quorate::models::ethereum {
-
-inline constexpr std::size_t most_in_bundle = 1024;
-inline constexpr std::size_t most_bundle_bytes = 512U << 10U;  // of its transactions
 
 // The commands. The result of a bundle has a Refusal for each transaction; every other result is empty.
 [[nodiscard]] Bytes genesis_command(const Genesis& genesis);
@@ -28,18 +24,9 @@ struct Bundle {
   [[nodiscard]] static std::optional<Bundle> of(const Bytes& command);
 };
 
-class EthereumModel : public Model, public Wary {
+class EthereumModel : public Model, public Wary, public Books {
  public:
-  // What readers see: whole blocks that are committed. Nothing: there is no genesis yet.
-  [[nodiscard]] const std::optional<Block>& head() const { return head_; }
-  [[nodiscard]] const Store& store() const { return store_; }
-  [[nodiscard]] std::uint64_t chain_id() const { return store_.meta.chain_id; }
-  [[nodiscard]] std::optional<Location> find_transaction(const Hash& hash) const;  // up to the head
   [[nodiscard]] std::uint64_t time() const { return said_.time; }  // no later block is earlier
-
-  PoolHooks pool;
-  // The head may have moved; `anew`: to a received state. It must not call the keyspace.
-  std::function<void(bool anew)> on_change;
 
   void open(storage::Engine& state) override;
   Bytes apply(const Bytes& command, storage::Transaction& txn) override;
@@ -68,9 +55,7 @@ class EthereumModel : public Model, public Wary {
   std::vector<Word> hear(const Place& place, const Word& says);
   void save();
 
-  Store store_;
   Said said_;
-  std::optional<Block> head_;
   std::vector<NodeId> voters_;
   std::size_t faults_ = 0;
   std::optional<Steps<Bytes>> steps_;

@@ -13,6 +13,17 @@ namespace quorate::models::ethereum {
 // A transaction's gas bounds its memory and its longest step, and a block's gas bounds a transaction's.
 inline constexpr std::uint64_t most_gas_limit = 100'000'000;
 
+// What the nodes of a chain must agree on: config.quorate of genesis.json. 0: it is not given.
+struct Terms {
+  std::uint64_t block_ms = 0;
+  std::uint64_t depth = 0;
+  std::uint64_t seats = 0;
+  std::uint64_t missed_turns = 0;
+  std::uint64_t unbonding_seconds = 0;
+  Word minimum_stake = {};
+  std::map<Address, Word> validators = {};
+};
+
 struct Genesis {
   struct Allocation {
     Word balance = {};
@@ -23,6 +34,7 @@ struct Genesis {
   std::uint64_t chain_id = 0;
   Header header;  // of block 0, without its roots
   std::map<Address, Allocation> accounts;
+  std::optional<Terms> terms;  // no part of its encoding: a log has no use for them
 
   // Why no ledger can begin with it, in the names of genesis.json. Empty: one can.
   [[nodiscard]] std::string flaw() const;

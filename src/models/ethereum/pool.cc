@@ -108,7 +108,8 @@ void Pool::tidy(const Address& sender) {
   }
 }
 
-std::vector<const Transaction*> Pool::offer(std::uint64_t gas, std::size_t count, std::size_t bytes) {
+std::vector<const Transaction*> Pool::offer(std::uint64_t gas, std::size_t count, std::size_t bytes,
+                                            const std::function<bool(const Transaction&)>& placed) {
   std::vector<const Transaction*> chosen;
   for (std::size_t left = turns_.size(); left != 0; --left) {
     const Address sender = turns_.front();
@@ -117,6 +118,7 @@ std::vector<const Transaction*> Pool::offer(std::uint64_t gas, std::size_t count
     for (auto& [nonce, entry] : queue.entries) {
       if (nonce >= queue.gap) break;
       const Transaction& transaction = entry.transaction;
+      if (placed && placed(transaction)) continue;
       if (transaction.gas > gas || transaction.raw.size() > bytes || chosen.size() == count) {
         if (chosen.size() == before) return chosen;  // it is the first of the next bundle
         break;

@@ -28,8 +28,10 @@ class Pool {
   void advance(const Address& sender, std::uint64_t next);
   void drop(const Hash& hash, Refusal why);
   // What is due and fits into one bundle; senders take turns. It stays here until advance() or drop().
-  [[nodiscard]] std::vector<const Transaction*> offer(std::uint64_t gas, std::size_t count,
-                                                      std::size_t bytes);
+  // `placed`: it is in a block that is not executed yet.
+  [[nodiscard]] std::vector<const Transaction*> offer(
+      std::uint64_t gas, std::size_t count, std::size_t bytes,
+      const std::function<bool(const Transaction&)>& placed = nullptr);
 
   [[nodiscard]] const Transaction* find(const Hash& hash) const;
   [[nodiscard]] bool is_due(const Transaction& transaction) const;

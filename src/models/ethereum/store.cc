@@ -1,51 +1,23 @@
 #include "models/ethereum/store.h"
 
 #include "models/ethereum/backup.h"
+#include "models/summed_rows.h"
 
 namespace quorate::models::ethereum {
 namespace {
 
-namespace table {
-constexpr storage::Table state{1}, past{2}, code{3}, chain{4}, index{5}, meta{6};
-}
-constexpr std::string_view meta_key = "ethereum";
 constexpr std::size_t most_cached_code = 16U << 20U;
 
-std::string sortable(std::uint64_t number) { return std::string(Fixed<8>::of(Word(number)).view()); }
 std::uint64_t number_in(std::string_view text) { return Word::of(text.substr(0, 8)).low(); }
 
-std::string tagged(char tag, std::string_view rest) { return std::string(1, tag).append(rest); }
 std::string account_key(const Address& address) { return tagged('a', address.view()); }
 std::string slot_key(const Address& address, const Word& key) {
   return tagged('s', address.view()).append(Hash::of(key).view());
-}
-std::string record_key(const Location& at) { return 't' + sortable(at.block) + sortable(at.index); }
-std::string logs_prefix(const std::optional<Address>& emitter) {
-  return emitter ? tagged('l', emitter->view()) : "L";
 }
 
 std::string element(storage::Table in, std::string_view key, std::string_view value) {
   return std::string{static_cast<char>(in), static_cast<char>(key.size())}.append(key).append(value);
 }
-
-class RowsInspection final : public storage::Inspection {
- public:
-  void row(storage::Table in, std::string_view key, std::string_view value) override {
-    if (is_mark(in, key)) {
-      kept_ = Meta::of_row(value).rows;
-    } else if (in != storage::Table::system) {
-      found_.add(element(in, key, value));
-    }
-  }
-  [[nodiscard]] std::optional<std::string> verdict() override {
-    if (found_ != kept_) return "its rows are not as they were written";
-    return std::nullopt;
-  }
-
- private:
-  SetHash kept_;
-  SetHash found_;
-};
 
 Meta meta_in(const storage::Reader& rows) {
   std::string row;
@@ -61,12 +33,17 @@ Extent extent_of(const storage::Reader& rows) {
   return {meta.blocks == 0 ? 0 : meta.blocks - 1, meta.transactions};
 }
 
-std::unique_ptr<storage::Inspection> inspect_rows() { return std::make_unique<RowsInspection>(); }
+std::unique_ptr<storage::Inspection> inspect_rows() {
+  const auto sum_in = [](std::string_view row) { return Meta::of_row(row).rows; };
+  return std::make_unique<SummedRows>(table::meta, sum_in, &element);
+}
 
 std::string Meta::row() const {
   rlp::Writer fields;
   for (const std::uint64_t each : {rows.low, rows.high, blocks, transactions, chain_id}) fields.number(each);
-  return fields.bytes(genesis.view()).bytes(ordering).items();
+  fields.bytes(genesis.view()).bytes(ordering);
+  if (earliest != 0) fields.number(earliest);
+  return fields.items();
 }
 
 Meta Meta::of_row(std::string_view row) {
@@ -78,31 +55,38 @@ Meta Meta::of_row(std::string_view row) {
     *each = fields.number();
   meta.genesis = fields.fixed<Hash>();
   meta.ordering = fields.bytes();
+  if (fields.more()) meta.earliest = fields.number();
   return meta;
 }
 
 void Store::open(const storage::Reader& rows) {
   rows_ = &rows;
-  txn_ = nullptr;
+  put_ = nullptr;
   meta = meta_in(rows);
   last = meta.blocks == 0 ? std::nullopt : block(meta.blocks - 1);
 }
 
+void Store::write_through(storage::Transaction& txn) {
+  put_ = [&txn](storage::Table in, std::string_view key, std::string value) {
+    txn.put(in, key, std::move(value));
+  };
+}
+
 std::optional<Block> Store::block(std::uint64_t number) const {
   std::string row;
-  if (!rows_->get(table::chain, 'b' + sortable(number), row)) return std::nullopt;
+  if (!rows_->get(table::chain, block_key(number), row)) return std::nullopt;
   return Block::of_row(row);
 }
 
 std::optional<std::uint64_t> Store::find_block(const Hash& hash) const {
   std::string row;
-  if (!rows_->get(table::index, tagged('b', hash.view()), row)) return std::nullopt;
+  if (!rows_->get(table::index, block_key(hash), row)) return std::nullopt;
   return number_in(row);
 }
 
 std::optional<Location> Store::find_transaction(const Hash& hash) const {
   std::string row;
-  if (!rows_->get(table::index, tagged('t', hash.view()), row)) return std::nullopt;
+  if (!rows_->get(table::index, record_key(hash), row)) return std::nullopt;
   return Location{number_in(row), number_in(row.substr(8))};
 }
 
@@ -156,7 +140,11 @@ std::string Store::version(const std::string& key, std::uint64_t number) const {
 
 void Store::set_version(const std::string& key, const std::string& value) {
   const std::string now = sortable(meta.blocks);
-  if (std::string before; rows_->get(table::state, key, before)) {
+  std::string before;
+  const bool was_there = rows_->get(table::state, key, before);
+  if (on_first_change && !(was_there && before.starts_with(now)))
+    on_first_change(key, was_there ? before.substr(8) : "");
+  if (was_there) {
     meta.rows.remove(element(table::state, key, before));
     if (!before.starts_with(now)) insert(table::past, key + now, std::move(before));
   }
@@ -165,7 +153,7 @@ void Store::set_version(const std::string& key, const std::string& value) {
 
 void Store::insert(storage::Table in, std::string_view key, std::string value) {
   meta.rows.add(element(in, key, value));
-  txn_->put(in, key, std::move(value));
+  put_(in, key, std::move(value));
 }
 
 Account Store::View::account(const Address& address) const {
@@ -211,8 +199,10 @@ Stepwise<Hash> Store::commit(const World& world, Hash root, Pace& pace) {
     if (now.code_hash != entry.before.code_hash) {
       const Hash hash = Hash::of(now.code_hash);
       std::string known;
-      if (!rows_->get(table::code, hash.view(), known))
+      if (!rows_->get(table::code, hash.view(), known)) {
         insert(table::code, hash.view(), std::string(entry.code->bytes()));
+        if (on_first_change) set_version(tagged(code_tag, hash.view()), std::string(entry.code->bytes()));
+      }
     }
     co_await Pause(pace);
     if (entry.destroyed) continue;  // it is of this transaction, so it has no rows
@@ -225,9 +215,9 @@ Stepwise<Hash> Store::commit(const World& world, Hash root, Pace& pace) {
 }
 
 void Store::add_record(std::uint64_t index, const Record& record) {
-  const std::string key = record_key({meta.blocks, index});
+  const std::string key = record_key(Location{meta.blocks, index});
   insert(table::chain, key, record.row());
-  insert(table::index, tagged('t', record.transaction.hash.view()), key.substr(1));
+  insert(table::index, record_key(record.transaction.hash), key.substr(1));
   ++meta.transactions;
 }
 
@@ -236,12 +226,12 @@ void Store::add_logs(const std::optional<Address>& emitter, const rlp::Writer& i
 }
 
 void Store::add_block(const Block& block) {
-  insert(table::chain, 'b' + sortable(meta.blocks), block.row());
-  insert(table::index, tagged('b', block.hash.view()), sortable(meta.blocks));
+  insert(table::chain, block_key(meta.blocks), block.row());
+  insert(table::index, block_key(block.hash), sortable(meta.blocks));
   ++meta.blocks;
   last = block;
 }
 
-void Store::save_meta() { txn_->put(table::meta, meta_key, meta.row()); }
+void Store::save_meta() { put_(table::meta, meta_key, meta.row()); }
 
 }  // namespace quorate::models::ethereum

@@ -2,12 +2,14 @@
 // state can be read as of any block. That is also why readers see nothing of a block that is half done.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <vector>
 
 #include "models/ethereum/block.h"
+#include "models/ethereum/rows.h"
 #include "models/set_hash.h"
 #include "storage/inspection.h"
 #include "storage/transaction.h"
@@ -15,21 +17,16 @@
 namespace quorate::models::ethereum {
 
 struct Meta {
-  SetHash rows;  // all others
+  SetHash rows;  // all others, unless a chain has pruned or replaced some
   std::uint64_t blocks = 0;
   std::uint64_t transactions = 0;
   std::uint64_t chain_id = 0;
-  Hash genesis;          // of its encoding
-  std::string ordering;  // what the orderer of blocks keeps
+  Hash genesis;                // of its encoding
+  std::string ordering;        // what the orderer of blocks keeps
+  std::uint64_t earliest = 0;  // the blocks in front of this one are pruned
 
   [[nodiscard]] std::string row() const;
   [[nodiscard]] static Meta of_row(std::string_view row);
-};
-
-struct Location {
-  std::uint64_t block = 0;
-  std::uint64_t index = 0;
-  friend auto operator<=>(const Location&, const Location&) = default;
 };
 
 class Store {
@@ -61,7 +58,9 @@ class Store {
   };
 
   // The writes of the next block, through `txn`.
-  void write_through(storage::Transaction& txn) { txn_ = &txn; }
+  void write_through(storage::Transaction& txn);
+  using Put = std::function<void(storage::Table table, std::string_view key, std::string value)>;
+  void write_through(Put put) { put_ = std::move(put); }  // the rows must show each at once
   // Writes what `world` has changed. The result is the next state root: the hash of `root` and those changes.
   Stepwise<Hash> commit(const World& world, Hash root, Pace& pace);
   void add_record(std::uint64_t index, const Record& record);
@@ -72,13 +71,16 @@ class Store {
   Meta meta;
   std::optional<Block> last;  // nothing: there is no genesis yet
 
+  // For a chain, which proves its state. Code is then a value of the state, too.
+  std::function<void(const std::string& key, std::string before)> on_first_change;        // in each block
+  [[nodiscard]] std::string version(const std::string& key, std::uint64_t number) const;  // empty: none
+
  private:
-  [[nodiscard]] std::string version(const std::string& key, std::uint64_t number) const;
   void set_version(const std::string& key, const std::string& value);
   void insert(storage::Table table, std::string_view key, std::string value);
 
   const storage::Reader* rows_ = nullptr;
-  storage::Transaction* txn_ = nullptr;
+  Put put_;
   mutable std::map<Word, std::shared_ptr<const Code>> codes_;  // a cache
   mutable std::size_t code_bytes_ = 0;
 };

@@ -1,6 +1,7 @@
 // [keyspace.ethereum] of a configuration file.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -13,6 +14,11 @@ struct Ethereum {
   std::string genesis;       // a file; empty: that of the other members
   bool development = false;  // a genesis whose keys everybody knows
   std::string admin_token;
+  // Of a chain.
+  std::string key_file;           // of its validator
+  std::string miner;              // an address
+  std::uint64_t hash_rate = 0;    // 0: no bound
+  std::uint64_t keep_blocks = 0;  // 0: all
 };
 
 // Of the table of a keyspace whose other settings have been read. Null if it has another model.

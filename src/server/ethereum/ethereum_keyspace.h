@@ -1,4 +1,4 @@
-// A keyspace with Ethereum's model: its JSON-RPC port, its genesis and its metrics.
+// A keyspace with Ethereum's model whose blocks a log orders.
 #pragma once
 
 #include "models/model.h"
