@@ -42,7 +42,7 @@ struct Block {
 };
 
 // The stakes of the last two reports. Every quorum needs both, so any two forks share a set until one of them
-// has made a change final (Buterin, Griffith, §3).
+// has made a change final (Buterin, Griffith, §4.1).
 struct Electorate {
   Stakes rear;
   Stakes forward;

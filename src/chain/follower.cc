@@ -136,9 +136,10 @@ std::optional<Ledger::Known> Follower::examine(const Block& block, const Ledger:
 }
 
 void Follower::take(Env& env, NodeId from, const Block& block, Pass pass, Out& out) {
-  std::vector<std::pair<std::string, Block>> due{{id_of(block), block}};
-  if (ledger_.find(due.front().first) != nullptr || !host_->fits(block) || root_of(block.body) != block.root)
-    return;
+  const std::string first = id_of(block);
+  if (ledger_.find(first) != nullptr || !host_->fits(block) || root_of(block.body) != block.root) return;
+  // A copy, for it would keep the whole message that it came in.
+  std::vector<std::pair<std::string, Block>> due{{first, *codec::decode<Block>(codec::encode(block))}};
   while (!due.empty()) {
     const auto [id, next] = std::move(due.back());
     due.pop_back();
@@ -148,7 +149,8 @@ void Follower::take(Env& env, NodeId from, const Block& block, Pass pass, Out& o
       if (from != settings_.self) adopt(env, from, id, next, out);
       continue;
     }
-    if (next.parent != ledger_.head() && ledger_.bytes_from(from) > most_from_one) continue;
+    const bool extends = next.parent == ledger_.head() && !ledger_.has_child(ledger_.head());
+    if (!extends && ledger_.bytes_from(from) > most_from_one) continue;
     auto known = examine(next, *parent);
     if (!known) continue;
     known->from = from;
@@ -159,12 +161,13 @@ void Follower::take(Env& env, NodeId from, const Block& block, Pass pass, Out& o
       if (hosted()) logged_.emplace(next.height, key);
       (void)out.persist({PutRecord{key, codec::encode(next)}});
     }
-    // Most have it from its producer. So of a block with a body they are only told.
-    if (pass == Pass::on) to_all(next.body.empty() ? Message(NewBlock{next}) : hello(id), out, from);
     if (better(id)) {
       follow(env, id, out);
       settle(env, out);
     }
+    // Most have it from its producer. So of a block with a body they are only told.
+    if (pass == Pass::on && ledger_.on_chain(id))
+      to_all(next.body.empty() ? Message(NewBlock{next}) : hello(id), out, from);
     took(next, out);
     for (auto& orphan : ledger_.adopt_orphans(id)) due.push_back(std::move(orphan));
   }
@@ -229,7 +232,8 @@ void Follower::finalise(Out& out) {
 }
 
 bool Follower::keeps_slot(const Block& block, std::uint64_t slot, const Ledger::Known& parent) const {
-  return slot == slot_at(block.time) && slot > slot_at(parent.block.time) && slot <= slot_at(clock_) + 1;
+  return slot == slot_at(block.time) && slot > slot_at(parent.block.time) &&
+         block.time <= clock_ + slot_length_ / 2;
 }
 
 bool Follower::ready(const Env& env) const {

@@ -128,7 +128,8 @@ class Follower {
   // In ms since the genesis, by this node's clock.
   [[nodiscard]] std::uint64_t time(const Env& env) const { return host_->time(env.now); }
   [[nodiscard]] std::uint64_t clock() const { return clock_; }  // the same, as of this step
-  // Where producers take turns. A block lies in its slot, behind its parent's, and at most one ahead of now.
+  // Where producers take turns. A block lies in its slot, behind its parent's. It may be half a slot early:
+  // by then the producer in front of it has had its turn.
   [[nodiscard]] std::uint64_t slot_at(std::uint64_t time) const { return time / slot_length_; }
   [[nodiscard]] bool keeps_slot(const Block& block, std::uint64_t slot, const Ledger::Known& parent) const;
   // Whether it may build on its chain, or vote for it: it has checked all reports, and knows of no better

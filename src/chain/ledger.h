@@ -58,6 +58,7 @@ class Ledger {
   [[nodiscard]] const std::string& at(std::uint64_t height) const { return chain_[height - base_]; }
   [[nodiscard]] const Known& known_at(std::uint64_t height) const { return *find(at(height)); }
   [[nodiscard]] const Known& top() const { return *find(head()); }
+  [[nodiscard]] bool has_child(const std::string& id) const { return children_.contains(id); }
   [[nodiscard]] bool on_chain(const std::string& id) const;
   [[nodiscard]] bool descends(std::string id, const std::string& ancestor) const;
 

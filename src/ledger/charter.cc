@@ -1,5 +1,7 @@
 #include "ledger/charter.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "ledger/stakes.h"
@@ -10,6 +12,8 @@ namespace {
 // The defaults go into a chain's hash, so they can never change.
 std::string fill_in(model::Terms& terms, const registry::Chain& chain) {
   const bool work = chain.power == Power::work, votes = chain.power == Power::votes;
+  // A free seat would go to anybody with the least stake, and counts like any other.
+  const std::uint64_t seats = std::clamp<std::size_t>(terms.validators.size(), 1, 21);
   struct Field {
     const char* name;
     std::uint64_t* value;
@@ -19,7 +23,7 @@ std::string fill_in(model::Terms& terms, const registry::Chain& chain) {
   for (const Field& each :
        {Field{"blockMilliseconds", &terms.block_ms, true, work ? 5000U : 1000U, 4, 600'000},
         Field{"depth", &terms.depth, work, 12, 1, 1000},
-        Field{"seats", &terms.seats, votes, 21, 1, most_candidates},
+        Field{"seats", &terms.seats, votes, seats, 1, most_candidates},
         Field{"missedTurns", &terms.missed_turns, votes, 100, 1, UINT32_MAX},
         Field{"unbondingSeconds", &terms.unbonding_seconds, !work, 604'800, 1, UINT32_MAX}}) {
     if (!each.used && *each.value != 0)

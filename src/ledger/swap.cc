@@ -15,6 +15,8 @@ constexpr std::uint64_t gas_to_lock = 500'000;
 constexpr std::uint64_t gas_to_end = 150'000;  // never estimated: that would show the secret to a node
 constexpr std::uint64_t nonces_searched = 64;
 
+Swap::Progress back() { return {Swap::End::undone, "not swapped; the ether is back"}; }
+
 Hash hash_of_secret(const Hash& secret) { return Hash::of(crypto::sha256(secret.view())); }
 
 }  // namespace
@@ -74,7 +76,7 @@ std::optional<Swap::Lock> Swap::lock_at(const Side& side, const Address& address
   if (side.venue.code(address) != compiled::lock) return std::nullopt;
   const std::string told = side.venue.call(address, call_of("look()"));
   const auto at = [&told](std::size_t index) { return result_at(told, index); };
-  if (told.empty()) return std::nullopt;
+  if (told.size() != 7 * Hash::size) return std::nullopt;
   return Lock{address,
               Address::of(at(0)),
               Address::of(at(1)),
@@ -103,20 +105,36 @@ void Swap::claim(const Side& side, const Lock& lock, const Hash& secret) const {
 }
 
 Swap::Progress Swap::step(std::uint64_t clock, const Hash& random) {
+  const auto look_at_both = [&] {
+    getting_.now = getting_.venue.look();
+    now_ = std::max({clock, giving_.now.time, getting_.now.time});
+  };
+  const auto strange = [] {
+    return Progress{End::undone,
+                    "these are not the ledgers of the journal. Run it again with those, each in its place"};
+  };
   giving_.now = giving_.venue.look();
-  getting_.now = getting_.venue.look();
-  now_ = std::max({clock, giving_.now.time, getting_.now.time});
-  if (journal_.lock.empty()) return begin(random);
-  if (giving_.now.chain_id != journal_.giving_chain || getting_.now.chain_id != journal_.getting_chain)
-    return {End::undone,
-            "these are not the ledgers of the journal. Run it again with those, each in its place"};
-  const std::uint64_t nonce = model::decode_transaction(journal_.lock)->nonce;
-  if (giving_.venue.nonce(self_) <= nonce) {
+  if (journal_.lock.empty()) {
+    look_at_both();
+    return begin(random);
+  }
+  if (giving_.now.chain_id != journal_.giving_chain) return strange();
+  const model::Transaction locking = *model::decode_transaction(journal_.lock);
+  if (giving_.venue.nonce(self_) <= locking.nonce) {
     giving_.venue.send(journal_.lock);
     return {End::none, "locking"};
   }
-  const auto own = lock_at(giving_, model::created_address(self_, nonce));
-  if (!own) return {End::undone, "nothing was locked: the transaction has failed, or another took its nonce"};
+  const auto own = lock_at(giving_, model::created_address(self_, locking.nonce));
+  if (!own || !locking.data.view().ends_with(arguments({own->payee.word(), own->hash.word(), own->deadline})))
+    return {End::undone, "nothing was locked: the transaction has failed, or another took its nonce"};
+  // The other ledger may be gone for good.
+  if (own->state == Lock::State::open && giving_.now.time >= own->deadline) {
+    giving_.venue.send(transaction(giving_, own->address, call_of("refund()")));
+    return {End::none, "taking the ether back"};
+  }
+  if (own->state == Lock::State::refunded && !journal_.revealed_at) return back();
+  look_at_both();
+  if (getting_.now.chain_id != journal_.getting_chain) return strange();
   return journal_.secret ? lead(*own) : follow(*own);
 }
 
@@ -196,7 +214,7 @@ Swap::Progress Swap::lead(const Lock& own) {
   if (journal_.revealed_at && !theirs) return {End::none, "waiting for a node that has the partner's lock"};
   if (theirs && theirs->state == Lock::State::claimed) {
     if (own.state == Lock::State::claimed) return {End::swapped, "swapped"};
-    if (own.state == Lock::State::refunded || giving_.now.time >= own.deadline)
+    if (own.state == Lock::State::refunded)
       return {End::lost,
               "this party was paid, and the partner was not: its lock has ended. Pay the partner by hand"};
     claim(giving_, own, *journal_.secret);  // so it happens on both ledgers, also if the partner has stopped
@@ -208,13 +226,13 @@ Swap::Progress Swap::lead(const Lock& own) {
   }
   if (own.state == Lock::State::claimed)
     return {End::lost, "the claim came too late, and the partner has used its secret"};
-  Progress progress = give_up(own, theirs ? "the claim came too late; waiting for the deadline" : waiting);
-  if (!theirs && own.state == Lock::State::open) progress.offered = own.address;
-  return progress;
+  if (own.state == Lock::State::refunded) return back();
+  if (theirs) return {End::none, "the claim came too late; waiting for the deadline"};
+  return {End::none, waiting, own.address};
 }
 
 Swap::Progress Swap::follow(const Lock& own) {
-  if (own.state != Lock::State::claimed) return give_up(own, "waiting for the partner's claim");
+  if (own.state != Lock::State::claimed) return {End::none, "waiting for the partner's claim"};
   const auto theirs = lock_at(getting_, *journal_.deal.accept);
   if (!theirs) return {End::none, "waiting for a node that has the partner's lock"};
   if (theirs->state == Lock::State::claimed) return {End::swapped, "swapped"};
@@ -222,13 +240,6 @@ Swap::Progress Swap::follow(const Lock& own) {
     return {End::lost, "the partner was paid, and its lock has ended before this party's claim"};
   claim(getting_, *theirs, own.secret);
   return {End::none, "claiming"};
-}
-
-Swap::Progress Swap::give_up(const Lock& own, const std::string& waiting) {
-  if (own.state == Lock::State::refunded) return {End::undone, "not swapped; the ether is back"};
-  if (giving_.now.time < own.deadline) return {End::none, waiting};
-  giving_.venue.send(transaction(giving_, own.address, call_of("refund()")));
-  return {End::none, "taking the ether back"};
 }
 
 }  // namespace quorate::ledger

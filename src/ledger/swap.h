@@ -28,8 +28,9 @@ class Venue {
   [[nodiscard]] virtual std::uint64_t nonce(const Address& account) = 0;
   [[nodiscard]] virtual Word balance(const Address& account) = 0;
   [[nodiscard]] virtual std::string code(const Address& contract) = 0;
-  [[nodiscard]] virtual std::string call(const Address& contract, const std::string& data) = 0;
-  virtual void send(const Bytes& transaction) = 0;  // it may be lost, and is sent again
+  [[nodiscard]] virtual std::string call(const Address& contract,
+                                         const std::string& data) = 0;  // empty: it reverts
+  virtual void send(const Bytes& transaction) = 0;                      // it may be lost, and is sent again
 };
 
 struct Deal {
@@ -87,7 +88,7 @@ class Swap {
   [[nodiscard]] std::string flaw_of(const Lock& theirs, std::uint64_t windows_left) const;
   [[nodiscard]] Progress lead(const Lock& own);
   [[nodiscard]] Progress follow(const Lock& own);
-  [[nodiscard]] Progress give_up(const Lock& own, const std::string& waiting);
+
   [[nodiscard]] Bytes transaction(const Side& side, const std::optional<Address>& to, std::string data,
                                   const Word& value = {}) const;
   void claim(const Side& side, const Lock& lock, const Hash& secret) const;

@@ -24,7 +24,10 @@ class Market final : public Venue {
     if (loses) sent_.clear();
     ledger_.apply(model::Bundle{time, std::exchange(sent_, {})}.command());
   }
-  Now look() override { return {ledger_.model.chain_id(), ledger_.model.time(), 0}; }
+  Now look() override {
+    if (gone) throw std::runtime_error("gone");
+    return {ledger_.model.chain_id(), ledger_.model.time(), 0};
+  }
   std::uint64_t nonce(const Address& account) override {
     return ledger_.state().account(account).nonce.low();
   }
@@ -48,6 +51,7 @@ class Market final : public Venue {
     seen += transaction.view();
   }
 
+  bool gone = false;
   std::string seen;  // by anybody who watches its nodes
 
  private:
@@ -154,6 +158,22 @@ TEST_F(Swapping, HappensOnNeitherIfTheOfferingPartyComesBackLate) {
   EXPECT_EQ(bob.last.end, End::undone);
   EXPECT_EQ(first.balance(alice.key.address()), model::power(10, 22));
   EXPECT_EQ(second.balance(bob.key.address()), model::power(10, 22));
+}
+
+TEST_F(Swapping, TheEtherComesBackWhileTheOtherLedgerIsGone) {
+  second.gone = true;
+  while (clock < begin + 7 * window) pass();
+  run(&alice);
+  EXPECT_EQ(alice.last.end, End::undone);
+  EXPECT_EQ(first.balance(alice.key.address()), model::power(10, 22));
+}
+
+TEST_F(Swapping, ALockThatTookTheNonceIsNotTakenForTheOwnOne) {
+  Party twin{bob.key, second, first, {alice.key.address(), 1, 1, window, {}}};
+  pass(&twin, &bob);
+  pass(&twin);
+  run(&bob);
+  EXPECT_THAT(bob.last.words, testing::HasSubstr("another took its nonce"));
 }
 
 TEST_F(Swapping, TheSecretIsKeptFromALockThatCheats) {

@@ -88,6 +88,7 @@ Stepwise<bool> Fetch::run(chain::Follower& follower) {
 
 // A liar can put any report into a block of its own. But that block becomes final only with those who check
 // it.
+// Under proof of work that holds for the heaviest chain.
 Stepwise<bool> Fetch::find_goal(chain::Follower& follower) {
   const std::uint64_t most_work = follower.proven_work();
   Known tip = executor_.root();

@@ -163,10 +163,8 @@ bool Delegated::tally(chain::Ledger::Known& known, const chain::Ledger::Known& p
       known.tally.missed.push_back(order[slot % order.size()]);
   }
   Term term = term_of(parent);
-  if (block.height % (rounds_a_term * order.size()) == 0) {
-    for (const char byte : chain::id_of(block).substr(0, 8))
-      term.seed = term.seed << 8U | static_cast<unsigned char>(byte);
-  }
+  // Not by an id: its producer would try blocks until it liked the order.
+  if (block.height % (rounds_a_term * order.size()) == 0) term.seed = block.height;
   const chain::Electorate electorate = electorate_of(parent.tally);
   const Producers rear = elect(electorate.rear), forward = elect(electorate.forward);
   std::erase_if(term.confirmed, [&](const Confirmed& each) {

@@ -15,8 +15,8 @@ struct Link {
 struct Epochs {  // a tally's own part
   Checkpoint justified;
   std::vector<Link> open;  // to the last two checkpoints
-  Bytes lot;               // the id of the checkpoint before the last one
-  std::vector<NodeId> slashed;
+  Bytes lot;               // the id of the genesis
+  chain::Stakes slashed;
 };
 BOOST_DESCRIBE_STRUCT(Link, (), (source, target))
 BOOST_DESCRIBE_STRUCT(Epochs, (), (justified, open, lot, slashed))
@@ -41,7 +41,9 @@ Epochs epochs_of(const chain::Ledger::Known& known) {
   return {{0, id}, {}, id, {}};
 }
 
-bool among(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::count(nodes, node) != 0; }
+bool among(const chain::Stakes& all, NodeId node, const Bytes& key) {
+  return std::ranges::count(all, chain::Stake{node, 0, key}) != 0;
+}
 bool is_for(const Vote& vote, const Link& link) {
   return vote.source == link.source && vote.target == link.target;
 }
@@ -100,15 +102,16 @@ ProofOfStake::ProofOfStake(const chain::Settings& settings, const Recovered& rec
 
 // --------------------------------------------------------------------------------------------- the lottery
 
-// The lot is drawn from the checkpoint before the last one on the same chain: all who see that agree on it,
-// and who made it did not know yet which slots would be drawn.
+// Nothing that a producer chooses goes into the lot. It would try blocks until all next slots were its own.
 NodeId ProofOfStake::proposer(const chain::Ledger::Known& parent, std::uint64_t slot) const {
   const Epochs epochs = epochs_of(parent);
   const std::string drawn = crypto::sha256(epochs.lot.str() + std::to_string(slot));
   std::uint64_t ticket = 0;
   for (std::size_t i = 0; i < 8; ++i) ticket = ticket << 8U | static_cast<unsigned char>(drawn[i]);
   chain::Stakes stakes = electorate_of(parent.tally).forward;
-  const auto is_slashed = [&](const chain::Stake& each) { return among(epochs.slashed, each.holder); };
+  const auto is_slashed = [&](const chain::Stake& each) {
+    return among(epochs.slashed, each.holder, each.key);
+  };
   if (!std::ranges::all_of(stakes, is_slashed)) std::erase_if(stakes, is_slashed);
   std::uint64_t tickets = 0;
   for (const chain::Stake& each : stakes) tickets += each.weight;
@@ -122,11 +125,12 @@ NodeId ProofOfStake::proposer(const chain::Ledger::Known& parent, std::uint64_t 
 
 void ProofOfStake::seal(chain::Block& block, std::uint64_t slot) const {
   const chain::Ledger::Known& parent = *ledger_.find(block.parent.str());
-  const std::vector<NodeId> slashed = epochs_of(parent).slashed;
+  const chain::Stakes slashed = epochs_of(parent).slashed;
   const chain::Electorate electorate = electorate_of(parent.tally);
   Seal seal{slot, {}, {}, {}, quorum_behind(parent)};
   for (const auto& [node, proof] : convicted_) {
-    if (node == block.producer || among(slashed, node) || seal.proofs.size() == most_proofs) continue;
+    if (node == block.producer || among(slashed, node, proof.key) || seal.proofs.size() == most_proofs)
+      continue;
     if (!host().at_stake(proof.key) || !valid(proof, electorate)) continue;
     seal.slashed.push_back(node);
     seal.proofs.push_back(proof);
@@ -194,17 +198,18 @@ bool ProofOfStake::tally(chain::Ledger::Known& known, const chain::Ledger::Known
     if (link->source.height + epoch == link->target.height) known.tally.final = link->source.height;
   }
   if (known.block.report)
-    std::erase_if(epochs.slashed, [&](NodeId node) { return electorate.find(node) == nullptr; });
+    std::erase_if(epochs.slashed,
+                  [&](const chain::Stake& each) { return electorate.find(each.holder) == nullptr; });
   if (seal.proofs.size() > most_proofs || seal.slashed.size() != seal.proofs.size()) return false;
   for (std::size_t i = 0; i < seal.proofs.size(); ++i) {
     const Evidence& proof = seal.proofs[i];
     const NodeId node = proof.one.validator;
-    if (node != seal.slashed[i] || among(epochs.slashed, node) || !valid(proof, electorate)) return false;
-    epochs.slashed.push_back(node);
+    if (node != seal.slashed[i] || among(epochs.slashed, node, proof.key) || !valid(proof, electorate))
+      return false;
+    epochs.slashed.push_back({node, 0, proof.key});
     known.tally.convicted.push_back(proof.key);
   }
   if (known.block.height % epoch == 0) {
-    if (!epochs.open.empty()) epochs.lot = epochs.open.back().target.id;
     if (epochs.open.size() == 2) epochs.open.erase(epochs.open.begin());
     epochs.open.push_back({epochs.justified, {known.block.height, Bytes::copy(chain::id_of(known.block))}});
   }
@@ -271,6 +276,8 @@ void ProofOfStake::heard(Env& /*env*/, NodeId from, const Bytes& word, Out& out)
   }
   const chain::Electorate electorate = electorate_of(ledger_.top().tally);
   if (const auto* vote = std::get_if<Vote>(&*said)) {
+    // Those for far heights would push a liar's real ones out of this node's memory.
+    if (is_proposal(*vote) || vote->target.height > ledger_.height() + 2 * epoch) return;
     // Many come more than once, and a signature takes long to check.
     const auto known = votes_.find(vote->validator);
     const auto same = [&](const Vote& each) { return is_for(each, {vote->source, vote->target}); };

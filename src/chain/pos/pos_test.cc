@@ -113,6 +113,15 @@ TEST(ProofOfStake, TwoBlocksInOneSlotCostTheStake) {
   EXPECT_EQ(node.wins_of_1000(other.producer.value), 0);
 }
 
+TEST(ProofOfStake, VotesForFarHeightsHideNoEquivocation) {
+  Validator node({1, 1, 1, 1});
+  const auto id = [](char letter) { return Bytes::copy(std::string(32, letter)); };
+  for (std::uint64_t far = 1000; far < 1040; ++far) node.vote_of(4, {far, id('a')}, {far + 1, id('a')});
+  for (const char letter : {'a', 'b'}) node.vote_of(4, node.at(0), {4, id(letter)});
+  node.grow_to(4);
+  EXPECT_EQ(node.wins_of_1000(4), 0);
+}
+
 TEST(ProofOfStake, NoVoteGoesAroundAnEarlierOneAlsoAfterARestart) {
   Recovered disk;
   disk.records["last_vote"] = codec::encode(Vote{NodeId(1), {4, {}}, {8, {}}, {}});

@@ -44,9 +44,12 @@ class RemoteVenue final : public ledger::Venue {
   std::string code(const Address& contract) override {
     return ask_data(nodes_, "eth_getCode", rpc::json_data(contract.view()) + at_);
   }
-  std::string call(const Address& contract, const std::string& data) override {
+  std::string call(const Address& contract, const std::string& data) override try {
     return ask_data(nodes_, "eth_call",
                     rpc::Object().data("to", contract.view()).data("data", data).end() + at_);
+  } catch (const Failure& failure) {
+    if (!failure.text.starts_with("execution reverted")) throw;
+    return {};
   }
   void send(const Bytes& transaction) override {
     ask(nodes_, "eth_sendRawTransaction", rpc::json_data(transaction.view()));

@@ -133,7 +133,8 @@ std::string Store::version(const std::string& key, std::uint64_t number) const {
     if (hops != 8) continue;
     const auto cursor = rows_->cursor(table::past);
     cursor->seek(key + sortable(number + 1));
-    if (cursor->valid()) row = cursor->value();
+    // A chain has rows that no cursor sees yet.
+    if (cursor->valid() && cursor->key().starts_with(key)) row = cursor->value();
   }
   return row.substr(8);
 }
