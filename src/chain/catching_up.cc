@@ -15,6 +15,12 @@ constexpr std::int64_t patience = 4;               // round trips
 constexpr std::int64_t time_for_proof = 40;        // likewise, for each full helping
 constexpr std::size_t most_in_doubt = 64U << 20U;  // bytes of blocks
 
+bool holds_much(const Ledger& ledger, const Settings& settings) {
+  std::size_t bytes = 0;
+  for (const NodeId node : settings.members) bytes += ledger.bytes_from(node);
+  return bytes > most_in_doubt;
+}
+
 }  // namespace
 
 std::string Follower::id_at(std::uint64_t height) const {
@@ -26,7 +32,10 @@ bool Follower::has(const std::string& id, std::uint64_t height) const {
 }
 
 // While there is doubt the host gets nothing, and only more blocks can end it.
-bool Follower::lags() const { return checked_ + most_lag < ledger_.height() && final_ < undoubted(); }
+bool Follower::lags() const {
+  if (ledger_.top().weight < proven_work_) return holds_much(ledger_, settings_);  // then it takes a state
+  return checked_ + most_lag < ledger_.height() && final_ < undoubted();
+}
 
 void Follower::await(Peer& peer, std::uint64_t weight) {
   if (by_chance() && hosted())
@@ -41,14 +50,14 @@ bool Follower::awaits_proof(Instant now) const {
 }
 
 std::uint64_t Follower::undoubted() const {
-  std::uint64_t height = ledger_.top().weight < proven_work_ ? final_ : UINT64_MAX;
-  std::size_t bytes = 0;
+  if (ledger_.top().weight < proven_work_) return final_;
+  if (holds_much(ledger_, settings_)) return UINT64_MAX;
+  std::uint64_t height = UINT64_MAX;
   for (const auto& [node, peer] : peers_) {
-    bytes += ledger_.bytes_from(node);
     if (now_ < peer.claim.until && ledger_.top().weight < peer.claim.weight)
       height = std::min(height, peer.claim.height);
   }
-  return bytes > most_in_doubt ? UINT64_MAX : height;
+  return height;
 }
 
 // A miner that began alone would soon take its own fork for final.
@@ -171,7 +180,8 @@ void Follower::on(Env& env, NodeId from, const Blocks& answer, Out& out) {
   Peer& peer = peers_[from];
   Helping news;
   for (const Block& block : answer.blocks) {
-    if (block.height > peer.claim.reached) news.add(block);
+    const Ledger::Known* known = ledger_.find(id_of(block));  // no other body was checked
+    if (block.height > peer.claim.reached) news.add(known != nullptr ? known->block : header_of(block));
   }
   if (news.full()) {
     peer.claim.reached = news.blocks.back().height;
@@ -214,7 +224,7 @@ bool Follower::walk(Env& env, NodeId from, std::span<const Block> blocks) {
     threaten(env, rival.known.weight);
     return false;
   }
-  if (rival.known.tally.final <= rival.fork) return true;
+  if (rival.known.tally.final <= (by_chance() ? rival.fork : ledger_.height())) return true;
   if (by_chance()) proven_work_ = std::max(proven_work_, rival.known.weight);
   if (!by_chance()) proven_ = std::max(proven_, rival.known.tally.final);
   host_->outrun(from);
