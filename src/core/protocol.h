@@ -8,6 +8,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/advice.h"
 #include "core/bytes.h"
 #include "core/codec.h"
 #include "core/effects.h"
@@ -36,6 +37,9 @@ class Driver {
   // What a node must be told with a state of this one, if it begins the protocol with that state: see
   // replicated_log::Settings::known_epoch. A driver that wraps another passes it on.
   [[nodiscard]] virtual Epoch known_epoch() const { return {}; }
+  // After start(). False: this protocol takes no advice, and nothing has changed. A driver that wraps another
+  // passes it on.
+  virtual bool advise(Env& /*env*/, const Advice& /*advice*/) { return false; }
 
   [[nodiscard]] std::vector<Effect<Bytes, E>> take() { return std::exchange(effects_, {}); }
   void take_into(std::vector<Effect<Bytes, E>>& into) { move_effects(effects_, into); }
@@ -84,6 +88,14 @@ class Erased final : public Driver<typename P::Request, typename P::Event> {
   [[nodiscard]] Epoch known_epoch() const override {
     if constexpr (requires { protocol_.known_epoch(); }) return protocol_.known_epoch();
     return {};
+  }
+  bool advise([[maybe_unused]] Env& env, [[maybe_unused]] const Advice& advice) override {
+    if constexpr (requires { protocol_.advise(env, advice, out_); }) {
+      protocol_.advise(env, advice, out_);
+      out_.take_into(this->effects_);
+      return true;
+    }
+    return false;
   }
 
   P& protocol() { return protocol_; }

@@ -173,6 +173,9 @@ struct Settings {
   // For a node that got its state from another, in the midst of the log: the sender's known_epoch(). The
   // state names only the epoch in which its last entry was made, and a later one may have decided it.
   Epoch known_epoch = {};
+  // A protocol notes these two when it is advised (core/advice.h).
+  Duration lease = {};  // zero: `election_timeout`
+  Instant leases_from = Instant::min();
 };
 
 using Protocol = Driver<Request, Event>;

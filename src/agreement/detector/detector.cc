@@ -1,15 +1,9 @@
 #include "agreement/detector/detector.h"
 
-#include <algorithm>
-#include <cmath>
-
 namespace quorate::detector {
 namespace {
 
-constexpr std::size_t most_gaps = 200;
 constexpr std::size_t enough_gaps = 10;
-
-double ms(Duration d) { return static_cast<double>(d.count()) / 1e6; }
 
 }  // namespace
 
@@ -21,7 +15,7 @@ std::expected<Kind, std::string> parse(std::string_view name) {
 }
 
 Detector::Detector(Settings settings, const std::vector<NodeId>& others, Instant now) : settings_(settings) {
-  for (const NodeId node : others) views_[node] = {.last = now, .timeout = settings.timeout, .gaps = {}};
+  for (const NodeId node : others) views_[node] = {.last = now, .timeout = settings.timeout};
 }
 
 void Detector::heard(NodeId from, Instant now) {
@@ -32,17 +26,7 @@ void Detector::heard(NodeId from, Instant now) {
     ++mistakes_;
     if (settings_.kind == Kind::adaptive) view.timeout += settings_.timeout;
   }
-  if (settings_.kind == Kind::phi) {
-    const double gap = ms(now - view.last);
-    view.gaps.push_back(gap);
-    view.sum += gap;
-    view.squares += gap * gap;
-    if (view.gaps.size() > most_gaps) {
-      view.sum -= view.gaps.front();
-      view.squares -= view.gaps.front() * view.gaps.front();
-      view.gaps.pop_front();
-    }
-  }
+  if (settings_.kind == Kind::phi) view.gaps.add(now - view.last);
   view.last = now;
 }
 
@@ -52,7 +36,7 @@ bool Detector::suspects(NodeId node, Instant now) const {
 }
 
 bool Detector::suspects(const View& view, Instant now) const {
-  if (settings_.kind == Kind::phi && view.gaps.size() >= enough_gaps)
+  if (settings_.kind == Kind::phi && view.gaps.count() >= enough_gaps)
     return phi(view, now) > settings_.threshold;
   return now > view.last + view.timeout;
 }
@@ -65,14 +49,9 @@ double Detector::phi(NodeId node, Instant now) const {
 // The tail of a normal distribution with the mean and spread of the gaps. The spread is taken for a tenth of
 // the interval at least: on a quiet network it would be next to nothing, and any delay a suspicion.
 double Detector::phi(const View& view, Instant now) const {
-  if (view.gaps.empty()) return 0;
-  const auto count = static_cast<double>(view.gaps.size());
-  const double mean = view.sum / count;
-  if (settings_.exponential) return ms(now - view.last) / mean / std::log(10.0);
-  const double variance = std::max(0.0, view.squares / count - mean * mean);
-  const double spread = std::max(std::sqrt(variance), ms(settings_.interval) / 10);
-  const double later = std::erfc((ms(now - view.last) - mean) / (spread * std::sqrt(2.0))) / 2;
-  return later > 0 ? -std::log10(later) : 400;  // beyond what a double can tell
+  if (view.gaps.count() == 0) return 0;
+  if (settings_.exponential) return view.gaps.exponential_phi(now - view.last);
+  return view.gaps.phi(now - view.last, Accrual::ms(settings_.interval) / 10);
 }
 
 std::vector<NodeId> Detector::weakened(NodeId self, Instant now) const {

@@ -9,7 +9,6 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <expected>
 #include <map>
 #include <set>
@@ -17,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/accrual.h"
 #include "core/ids.h"
 #include "core/time.h"
 
@@ -55,9 +55,7 @@ class Detector {
   struct View {
     Instant last;  // heartbeat
     Duration timeout{};
-    std::deque<double> gaps;  // between heartbeats, in ms; the newest
-    double sum = 0;
-    double squares = 0;
+    Accrual gaps{200};  // between heartbeats
   };
   [[nodiscard]] bool suspects(const View& view, Instant now) const;
   [[nodiscard]] double phi(const View& view, Instant now) const;

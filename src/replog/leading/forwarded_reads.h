@@ -26,7 +26,9 @@ struct ForwardedReads {
   bool outstanding = false;   // it has no answer
 
   void add(const replicated_log::ReadBarrier& read, Instant now, const replicated_log::Settings& settings) {
-    reads.push_back({read.id, read.mode, 0, now + 2 * settings.election_timeout});
+    // Far apart, the way to the leader and its own round may take longer than a follower's patience.
+    const Duration ways = settings.lease != Duration() ? 3 * settings.round_trip : Duration();
+    reads.push_back({read.id, read.mode, 0, now + 2 * settings.election_timeout + ways});
   }
   [[nodiscard]] bool due() const { return !outstanding && !reads.empty(); }  // a request is
   [[nodiscard]] static Duration retry(const replicated_log::Settings& settings) {

@@ -103,10 +103,13 @@ class Rounds {
 
 // Who answers a round helps no other leader for an election time-out of its own clock, from a moment that is
 // not before the round was sent. So there is no other leader until that long after `sent`, the sending of the
-// latest round that a quorum answered, less what clocks may differ in speed (Raft thesis §6.4.1).
+// latest round that a quorum answered, less what clocks may differ in speed (Raft thesis §6.4.1). That
+// is the configured time-out, never an advised one.
 [[nodiscard]] inline Instant end_of_lease(Instant sent, const replicated_log::Settings& settings) {
   constexpr std::int64_t million = 1'000'000;
-  return sent + settings.election_timeout * million / (million + settings.max_clock_drift_ppm);
+  if (sent < settings.leases_from) return Instant::min();
+  const Duration promised = settings.lease != Duration() ? settings.lease : settings.election_timeout;
+  return sent + promised * million / (million + settings.max_clock_drift_ppm);
 }
 
 }  // namespace quorate::leading

@@ -26,6 +26,7 @@ void MultiPaxos::draw_patience(Context& c) {
                      static_cast<std::ptrdiff_t>(std::max<std::size_t>(voters_.size(), 1));
   const Duration step = settings_.round_trip;
   patience_ = settings_.election_timeout + (1 + 2 * turns) * step + c.env.rng.between(Duration::zero(), step);
+  if (turn_ != Duration()) patience_ = settings_.election_timeout + turn_;
 }
 
 void MultiPaxos::election_due(Context& c) {

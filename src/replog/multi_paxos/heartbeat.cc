@@ -52,6 +52,7 @@ bool MultiPaxos::heard_by_quorum(Instant now) const {
 // all it was sent is left its time: its disk may be slow, or its answer was lost.
 void MultiPaxos::send_again(Context& c) {
   constexpr unsigned patience = 5;
+  const auto under_way = static_cast<unsigned>(settings_.round_trip / settings_.heartbeat);  // ticks
   for (auto& peer : peers_) {
     // Of what is decided by now it asks for what it lacks.
     if (peer.accepted.gaps()) peer.accepted.settled(acceptor_.decided());
@@ -64,6 +65,7 @@ void MultiPaxos::send_again(Context& c) {
     peer.waited = stuck ? peer.waited + 1 : 0;
     const Index sent = unanswered.none() ? missing : unanswered;
     const bool lost = stuck && (peer.held < sent || peer.waited >= patience);
+    if (peer.waited <= under_way) continue;  // far apart, no answer can be here yet
     if (!lost || peer.heard + settings_.election_timeout < c.env.now) continue;
     peer.waited = 0;
     peer.accepted.settled(acceptor_.decided());

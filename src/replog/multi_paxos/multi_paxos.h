@@ -61,6 +61,7 @@ class MultiPaxos {
 
   void start(Env& env, Out& out);
   void step(Env& env, In&& input, Out& out);
+  void advise(Env& env, const Advice& advice, Out& out);
   [[nodiscard]] std::optional<std::string> check_invariants() const;
   [[nodiscard]] std::string describe() const;
   [[nodiscard]] Epoch known_epoch() const { return acceptor_.highest_round(); }
@@ -296,6 +297,7 @@ class MultiPaxos {
   std::optional<Instant> election_timer_at_;
   Excuse excuse_;
   Duration patience_{};        // how long a silent leader is waited for
+  Duration turn_{};            // as advised
   Duration back_off_{};        // between attempts to lead
   bool waited_again_ = false;  // since a leader was heard: this node had stood still, and waited once more
 

@@ -19,7 +19,8 @@ void Raft::arm_election(Context& c, bool redraw) {
     const Duration least = settings_.election_timeout;
     election_timeout_ = c.env.rng.between(least, least + options_.timeout_range.value_or(least * spread_));
   }
-  election_deadline_ = c.env.now + election_timeout_;
+  const bool in_turn = turn_ != Duration() && state_ == State::follower && leader_;
+  election_deadline_ = c.env.now + (in_turn ? settings_.election_timeout + turn_ : election_timeout_);
   if (election_timer_at_ && *election_timer_at_ <= election_deadline_) return;
   election_timer_at_ = election_deadline_;
   c.out.set_timer(election_timer, election_deadline_);

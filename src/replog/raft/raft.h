@@ -60,6 +60,7 @@ class Raft {
 
   void start(Env& env, Out& out);
   void step(Env& env, In&& input, Out& out);
+  void advise(Env& env, const Advice& advice, Out& out);
   [[nodiscard]] std::optional<std::string> check_invariants() const;
   [[nodiscard]] std::string describe() const;
 
@@ -286,6 +287,7 @@ class Raft {
   Instant election_deadline_;
   std::optional<Instant> election_timer_at_;
   Duration election_timeout_{};  // drawn anew for each wait
+  Duration turn_{};              // as advised
   unsigned spread_ = 1;          // widens the draw when campaigns fail one after another
   unsigned failed_campaigns_ = 0;
   bool waited_again_ = false;  // since a leader was heard: a time-out came late, and was waited for once more

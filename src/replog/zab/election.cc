@@ -145,7 +145,10 @@ void Zab::choose(Context& c) {
   };
   if (!has_quorum(votes_for_it)) return agreed_since_.reset();
   if (!agreed_since_) agreed_since_ = now;
-  const Instant wait = *agreed_since_ + settings_.round_trip;
+  // To wait for better votes only saves a second attempt. Far apart, it would cost about as much as one.
+  const bool advised = settings_.lease != Duration();
+  const Instant wait =
+      *agreed_since_ + (advised ? std::min(settings_.round_trip, settings_.heartbeat) : settings_.round_trip);
   if (now >= wait || std::ranges::all_of(voters_, votes_for_it)) return lead(c);
   c.out.set_timer(election_timer, wait);
 }

@@ -58,6 +58,7 @@ class Zab {
 
   void start(Env& env, Out& out);
   void step(Env& env, In&& input, Out& out);
+  void advise(Env& env, const Advice& advice, Out& out);
   [[nodiscard]] std::optional<std::string> check_invariants() const;
   [[nodiscard]] std::string describe() const;
 

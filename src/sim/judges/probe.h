@@ -66,6 +66,12 @@ class ProbeOf final : public Driver<replicated_log::Request, Told>, public Probe
     inner_->step(env, std::move(input));
     look();
   }
+  bool advise(Env& env, const Advice& advice) override {
+    now_ = env.now;
+    const bool heeded = inner_->advise(env, advice);
+    look();
+    return heeded;
+  }
   void durable(Instant now, Ticket upto) override {
     now_ = now;
     release(upto);
