@@ -16,6 +16,11 @@ bool repeats_configuration(const PutRecord& record, const KeyspaceConfig& config
   return record.key == replica::generation_key || record.value == codec::encode(config.settings.initial);
 }
 
+std::unique_ptr<models::Model> model_of(const KeyspaceConfig& config) {
+  auto model = config.model();
+  return config.replica.far.witness ? replica::make_hollow_model(model->abilities()) : std::move(model);
+}
+
 }  // namespace
 
 Keyspace::Keyspace(Node& node, KeyspaceConfig config, std::unique_ptr<storage::EngineHome> home,
@@ -38,10 +43,12 @@ Keyspace::Keyspace(Node& node, KeyspaceConfig config, std::unique_ptr<storage::E
   replica::Host& host = *this;
   if (!recovered.log.empty()) recovered_end_ = recovered.log.back().index;
   replica_ = std::make_unique<replica::Replica>(std::move(of_replica), host, std::move(recovered), *home_,
-                                                std::move(live), config_.model());
+                                                std::move(live), model_of(config_));
+  if (config_.replica.far.adapts) lane_.adapting().insert(id_);
 }
 
 Keyspace::~Keyspace() {
+  lane_.adapting().erase(id_);
   if (config_.counts) Lanes::count(lane_, -1);
 }
 
@@ -143,6 +150,11 @@ void Keyspace::persisted(Ticket upto) {
   enter([this, upto](Env& env) { replica_->persisted(env, upto); });
 }
 
+// A keyspace that sleeps is woken by the pool's pulse.
+void Keyspace::link_lost(NodeId peer) {
+  if (!asleep() && leader_ && node_.node_of(leader_) == peer) replica_->link_lost(lane_.io().env());
+}
+
 void Keyspace::checkpoint() {
   enter([this](Env& env) { replica_->checkpoint(env); });
 }
@@ -170,6 +182,13 @@ void Keyspace::read_from(Index index, replica::ReadDone done) {
   asked();
   enter([this, index, done = lane_.back(std::move(done))](Env& env) mutable {
     replica_->read_from(env, index, std::move(done));
+  });
+}
+
+void Keyspace::read_stale(Duration stale, replica::ReadDone done) {
+  asked();
+  enter([this, stale, done = lane_.back(std::move(done))](Env& env) mutable {
+    replica_->read_stale(env, stale, std::move(done));
   });
 }
 

@@ -40,6 +40,7 @@ class Keyspace final : public Group, private replica::Host {
   void propose(Bytes command, replica::Done done, std::uint64_t stream = 0);
   void read(replicated_log::ReadMode mode, replica::ReadDone done);
   void read_from(Index index, replica::ReadDone done);
+  void read_stale(Duration stale, replica::ReadDone done);
   void reconfigure(std::vector<Member> base, std::vector<Member> members, replica::Done done);
   void transfer(NodeId to, replica::Done done);
   void change_protocol(std::string protocol, replica::GenerationDone done);
@@ -115,6 +116,7 @@ class Keyspace final : public Group, private replica::Host {
   void timer(TimerId id) override;
   void persisted(Ticket upto) override;
   [[nodiscard]] std::uint64_t bytes_unflushed();
+  void link_lost(NodeId peer);
   void tend();           // now and then
   void checkpoint();     // what this keyspace holds of the log is to be cut
   bool turn() override;  // proposes what came in; true if there is more to do at once

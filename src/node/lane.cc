@@ -79,7 +79,14 @@ void Lanes::peer_is_busy(NodeId peer, Duration time) {
 }
 
 void Lanes::peer_is_gone(NodeId peer) {
-  for (Lane* lane : all_) lane->run([lane, peer] { lane->load_.gone(peer); });
+  for (Lane* lane : all_) {
+    lane->run([lane, peer] {
+      lane->load_.gone(peer);
+      for (const KeyspaceId id : lane->adapting_) {
+        if (Keyspace* keyspace = lane->node_->find(id)) keyspace->link_lost(peer);
+      }
+    });
+  }
 }
 
 }  // namespace quorate::node

@@ -7,6 +7,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -39,7 +40,8 @@ class Lane {
   void stir(KeyspaceId keyspace) { stirred_.push_back(keyspace); }  // it wants a turn
   void send(NodeId to, KeyspaceId group, Bytes frame);
   void persist(KeyspaceId group, Ticket ticket, std::vector<Write> writes);
-  void weigh(std::size_t bytes);  // that are about to be handled
+  void weigh(std::size_t bytes);                                        // that are about to be handled
+  [[nodiscard]] std::set<KeyspaceId>& adapting() { return adapting_; }  // these hear of links that close
   // Whether the silence of others is excused for a keyspace with this leader.
   [[nodiscard]] bool excused(NodeId leader, Instant at) const;
 
@@ -76,6 +78,7 @@ class Lane {
   Crew* crew_ = nullptr;  // null while this is the only lane
   std::size_t keyspaces_ = 0;
   std::vector<KeyspaceId> stirred_;
+  std::set<KeyspaceId> adapting_;
   Busy load_;
   std::atomic<Instant> busy_until_{Instant::min()};  // as its peers were told
 };

@@ -178,7 +178,7 @@ std::vector<Command> Commands::take_unsent(Instant now) {
 // Where there is no room for all, own commands and those of others take turns in being first.
 void Commands::propose_batches(Env& env, const std::vector<Command>& commands) {
   std::size_t proposed = 0;
-  in_batches(commands, common_.config.max_batch_bytes, [&](std::span<const Command> run) {
+  in_batches(commands, common_.fitting(common_.config.max_batch_bytes), [&](std::span<const Command> run) {
     if (propose_batch(env, {{run.begin(), run.end()}})) return false;
     proposed += run.size();
     return true;
@@ -220,7 +220,7 @@ std::optional<rl::Refused> Commands::propose_batch(Env& env, const CommandBatch&
 }
 
 void Commands::forward_batches(const std::vector<Command>& commands) {
-  in_batches(commands, common_.config.max_batch_bytes, [&](std::span<const Command> run) {
+  in_batches(commands, common_.fitting(common_.config.max_batch_bytes), [&](std::span<const Command> run) {
     common_.send(common_.leader, Forward{{run.begin(), run.end()}});
     return true;
   });

@@ -43,6 +43,7 @@ class Commands {
   void on_frame(const Env& env, const ForwardRefused& frame);
 
   [[nodiscard]] std::size_t count() const { return pending_.count(); }
+  [[nodiscard]] bool waiting() const { return !unsent_.empty() || !forwarded_.empty(); }  // for a pump
   [[nodiscard]] std::uint64_t next_number() const { return pending_.end(); }
   [[nodiscard]] bool adds_up() const;
   void close();

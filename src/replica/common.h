@@ -5,12 +5,14 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "core/codec.h"
 #include "models/model.h"
 #include "quorum/quorum.h"
+#include "replica/far/packing.h"
 #include "replica/host.h"
 #include "replica/lineage.h"
 #include "replica/messages.h"
@@ -50,7 +52,15 @@ struct Common {
     return counted(says) > quorum::byzantine_faults(counting().size());
   }
 
-  void send(NodeId to, const Frame& frame) { host.send(to, codec::encode(frame)); }
+  void send(NodeId to, const Frame& frame) {
+    Bytes encoded = codec::encode(frame);
+    host.send(to, narrow.contains(to) ? packed(std::move(encoded)) : std::move(encoded));
+  }
+  // A configured size, or less where a link is narrow.
+  [[nodiscard]] std::size_t fitting(std::size_t bytes) const { return std::min(bytes, narrow_batch_bytes); }
+  [[nodiscard]] Duration transfer_patience() const {
+    return std::max(config.snapshot_timeout, config.far.resume_within);
+  }
   void halt(const std::string& reason) {
     if (std::exchange(halted, true)) return;
     host.halt(reason);
@@ -80,6 +90,15 @@ struct Common {
   Index membership_index;  // of its entry; none for the initial one
   bool changing = false;   // it is not final yet
   bool rejoining = false;  // its log was damaged, and it does not have everything again
+
+  // As the soundings have shown (far/soundings.h).
+  std::set<NodeId> witnesses;
+  std::set<NodeId> narrow;  // the links to these are
+  std::size_t narrow_batch_bytes = SIZE_MAX;
+  struct Timed {  // one write to the log that is under way
+    Ticket ticket = {};
+    Instant since = {};
+  } timed;
 };
 
 }  // namespace quorate::replica

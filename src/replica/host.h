@@ -13,6 +13,7 @@
 #include "core/effects.h"
 #include "core/keyring.h"
 #include "core/replicated_log.h"
+#include "replica/far/settings.h"
 #include "replica/generation.h"
 
 namespace quorate::crypto {
@@ -124,6 +125,7 @@ struct Config {
   // have found none (bft/borrower.h).
   unsigned attempts_before_voting = 2;
   bool resting_clock = false;  // it votes that the clock may rest (bft/clock.h); release 0.2 can not follow
+  Far far = {};
 };
 
 }  // namespace quorate::replica

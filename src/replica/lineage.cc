@@ -5,6 +5,7 @@
 #include "core/codec.h"
 #include "replica/bft/adapter.h"
 #include "replica/bft/contexts.h"
+#include "replica/far/witness_mark.h"
 
 namespace quorate::replica {
 namespace {
@@ -55,7 +56,7 @@ std::expected<Generation, std::string> recorded_generation(const std::map<Record
     auto decoded = codec::decode<GenerationRecord>(record->second);
     if (!decoded) return std::unexpected("the record of its protocol can not be decoded");
     found = std::move(decoded->generation);
-    for (const std::string_view mark : {forgetful_mark, bare_mark}) {
+    for (const std::string_view mark : {forgetful_mark, bare_mark, witness_mark}) {
       if (found.protocol.ends_with(mark)) found.protocol.resize(found.protocol.size() - mark.size());
     }
   } else if (const auto author = std::ranges::find_if(

@@ -13,6 +13,7 @@
 #include "core/bytes.h"
 #include "core/entry.h"
 #include "core/ids.h"
+#include "replica/far/messages.h"
 #include "replica/generation.h"
 
 namespace quorate::replica {
@@ -177,10 +178,10 @@ struct SignatureTold {
   std::string signature;  // of the checkpoint
 };
 
-using Frame =
-    std::variant<ProtocolFrame, Forward, ForwardRefused, ForwardReconfigure, ForwardTransfer, ForwardAnswer,
-                 SnapshotChunk, SnapshotAck, DigestAsk, DigestTold, GenerationBegun, AskRest, Rest, Standing,
-                 AskOffer, Offer, AskSignature, SignatureTold, Charter, AskRenewal, Present>;
+using Frame = std::variant<ProtocolFrame, Forward, ForwardRefused, ForwardReconfigure, ForwardTransfer,
+                           ForwardAnswer, SnapshotChunk, SnapshotAck, DigestAsk, DigestTold, GenerationBegun,
+                           AskRest, Rest, Standing, AskOffer, Offer, AskSignature, SignatureTold, Charter,
+                           AskRenewal, Present, Sounding, Ballast, Vouch, Packed>;
 
 BOOST_DESCRIBE_STRUCT(ProtocolFrame, (), (message, generation))
 BOOST_DESCRIBE_STRUCT(Forward, (), (commands, succession))

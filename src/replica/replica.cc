@@ -10,6 +10,7 @@
 #include "replica/bft/contexts.h"
 #include "replica/bft/renewal.h"
 #include "replica/certifier.h"
+#include "replica/far/pilot.h"
 
 namespace quorate::replica {
 
@@ -56,7 +57,11 @@ Replica::Replica(Config config, Host& host, std::unique_ptr<rl::Protocol> protoc
       digests_(common_),
       guard_(common_, runner_, flushes_, commands_, reads_, snapshots_),
       certifier_(std::make_unique<Certifier>(common_, commands_)),
-      clerk_(std::make_unique<Clerk>(common_, std::bind_front(&Replica::take, this))) {}
+      clerk_(std::make_unique<Clerk>(common_, std::bind_front(&Replica::take, this))),
+      pilot_(
+          std::make_unique<Pilot>(common_, runner_, reads_, snapshots_, [this](Env& env, const auto& next) {
+            change_protocol(env, next, [](const Outcome<Generation>&) {});
+          })) {}
 
 Replica::Replica(Config config, Host& host, Recovered recovered, storage::EngineHome& home,
                  std::unique_ptr<storage::Engine> live, std::unique_ptr<models::Model> model)
@@ -95,12 +100,23 @@ void Replica::start(Env& env) {
   if (runner_.protocol() == nullptr) return common_.halt(fault_);
   if (const auto& flaw = common_.state.log().flaw(); !flaw.empty())
     return common_.halt(flaw + ". Remove this member and add it again, or restore a backup");
+  if (!common_.config.far.witness && is_hollow(common_.state.engine())) {
+    return common_.halt(
+        "its data is that of a witness, and holds no state. Start it as a witness, or remove this member, "
+        "empty its data directory and add it again");
+  }
+  if (common_.config.far.witness && !applied().none() && !is_hollow(common_.state.engine())) {
+    return common_.halt(
+        "its data is that of a full member, and a witness would let that state go. Take `witness` out, or "
+        "remove this member, empty its data directory and add it again");
+  }
   guard_.begin(env);
   if (auto entries = common_.lineage.take_unapplied(); !entries.empty()) {
     common_.state.assume(common_.lineage.first_members());  // as the first protocol would have told
     on(env, rl::Committed{std::move(entries)});
   }
   runner_.start(env);
+  pilot_->start(env);
 }
 
 // A turn. What came in is told the protocol, whose effects are carried out at once; at the end what clients
@@ -139,6 +155,13 @@ void Replica::take(Env& env, NodeId from, const Bytes& bytes) {
                           [&](const AskRest& told) { catching_up_.on_frame(env, from, told); },
                           [&](const AskSignature& told) { certifier_->on_frame(from, told); },
                           [&](SignatureTold& told) { certifier_->on_frame(from, std::move(told)); },
+                          [&](Sounding& told) { pilot_->on_frame(env, from, std::move(told)); },
+                          [&](const Ballast& told) { pilot_->on_frame(env, from, told); },
+                          [&](const Vouch& told) { pilot_->on_frame(env, told); },
+                          [&](const Packed& /*told*/) {
+                            if (const auto plain = unpacked(bytes); plain && *plain != bytes)
+                              take(env, from, *plain);
+                          },
                           [&](Rest& told) {
                             if (auto rest = catching_up_.on_frame(env, from, std::move(told)))
                               on(env, std::move(*rest));
@@ -171,17 +194,24 @@ void Replica::timer(Env& env, TimerId id) {
     const Descriptor* runs = common_.lineage.find(common_.lineage.now().protocol);
     return runs != nullptr && runs->can.excuses ? runner_.step(env, TimerFired{id}) : void();
   }
-  if (guard_.timer(env, id) || certifier_->timer(id)) return;
+  if (guard_.timer(env, id) || certifier_->timer(id) || pilot_->timer(env, id)) return;
   if (const auto own = common_.lineage.inward(id)) runner_.step(env, TimerFired{*own});
 }
 
-void Replica::persisted(Env& env, Ticket host_ticket) { runner_.persisted(env, host_ticket); }
+void Replica::persisted(Env& env, Ticket host_ticket) {
+  pilot_->persisted(env, host_ticket);
+  runner_.persisted(env, host_ticket);
+}
+
+void Replica::link_lost(const Env& env) {
+  if (!common_.halted) pilot_->link_lost(env);
+}
 
 void Replica::flushed(Env& env, Index upto) {
   if (common_.halted) return;
   auto durable = flushes_.flushed(upto);
   if (!durable) return;
-  snapshots_.durable(env, std::move(*durable));
+  pilot_->durable(env, std::move(*durable));
   flushes_.begin_if_due();
 }
 
@@ -190,11 +220,12 @@ void Replica::pump(Env& env) {
   if (byzantine() && common_.generation_is_over()) generation_over(env);
   if (auto charter = guard_.charter()) begin_bare(env, *std::move(charter));
   guard_.pump(env);
+  pilot_->pump(env);
   snapshots_.pump(env);
   changes_.pump(env);
   certifier_->pump(env);
   const bool reads_wait = byzantine() && !reads_.idle() && guard_.clock().holds_reads(env);
-  commands_.pump(env);
+  if (!commands_.waiting() || !pilot_->gathers(env)) commands_.pump(env);
   if (!reads_wait) reads_.pump(env);
   clerk_->turn_ended();
 }
@@ -225,6 +256,7 @@ void Replica::on(Env& env, rl::Committed&& event) {
   commands_.committed();
   for (const Entry& entry : event.entries) {
     common_.lineage.committed(entry);
+    pilot_->committed(entry);
     if (entry.index > before) flushes_.committed(entry);
   }
   if (auto taken = common_.state.take(std::move(event.entries)); !taken) return common_.halt(taken.error());
@@ -377,6 +409,8 @@ void Replica::compare_digests(Env& env) {
 // Client operations.
 
 void Replica::propose(Env& env, Bytes command, Done done, std::uint64_t stream) {
+  if (common_.config.far.witness) return done(std::unexpected(Failure::invalid));
+  if (model_command_ != commands_.next_number()) pilot_->written();  // by a client
   commands_.propose(env, std::move(command), std::move(done), stream);
 }
 
@@ -386,9 +420,19 @@ void Replica::prove(Env& env, Bytes command, ProveDone done) {
   certifier_->prove(env, std::move(command), std::move(done));
 }
 
-void Replica::read(Env& env, rl::ReadMode mode, ReadDone done) { reads_.read(env, mode, std::move(done)); }
+void Replica::read(Env& env, rl::ReadMode mode, ReadDone done) {
+  if (common_.config.far.witness) return done(std::unexpected(Failure::invalid));
+  if (mode == rl::ReadMode::lease) pilot_->reads_by_lease(env);
+  reads_.read(env, mode, std::move(done));
+}
+
+void Replica::read_stale(Env& env, Duration stale, ReadDone done) {
+  if (common_.config.far.witness) return done(std::unexpected(Failure::invalid));
+  pilot_->read_stale(env, stale, std::move(done));
+}
 
 void Replica::read_from(Env& env, Index index, ReadDone done) {
+  if (common_.config.far.witness) return done(std::unexpected(Failure::invalid));
   reads_.read_from(env, index, std::move(done));
 }
 
@@ -423,9 +467,12 @@ Replica::Status Replica::status() const {
           .generation = common_.lineage.now()};
 }
 
+Chart Replica::chart(Instant now) const { return pilot_->chart(now); }
+
 std::vector<std::string> Replica::abilities() {
   auto all = model().abilities();
-  all.insert(all.end(), {proof::ability, learners_ability, resting_ability});
+  all.insert(all.end(), {proof::ability, learners_ability, resting_ability, witnesses_ability});
+  if (common_.config.far.witness) std::erase(all, proof::ability);  // it knows no outcomes to sign
   return all;
 }
 

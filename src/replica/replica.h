@@ -40,6 +40,8 @@ namespace quorate::replica {
 
 class Certifier;
 class Clerk;
+class Pilot;
+struct Chart;
 
 class Replica : private Runner::Listener {
  public:
@@ -89,6 +91,8 @@ class Replica : private Runner::Listener {
   void timer(Env& env, TimerId id);
   void persisted(Env& env, Ticket host_ticket);
   void flushed(Env& env, Index upto);
+  // The link to its leader was closed. This only sets a timer, so it may be called at any time.
+  void link_lost(const Env& env);
   // Makes the state durable now, whatever its thresholds say, and lets the protocol cut its log behind it.
   void checkpoint(Env& env);
 
@@ -100,6 +104,8 @@ class Replica : private Runner::Listener {
   // As soon as everything up to `index` is applied here: for clients that have seen the state as of there, at
   // any node, and want no older one. It costs no message.
   void read_from(Env& env, Index index, ReadDone done);
+  // From a state that has each write which was acknowledged `stale` before now, or earlier (far/vouches.h).
+  void read_stale(Env& env, Duration stale, ReadDone done);
   // `base`: whom `members` were chosen to replace; where others are in force, the change fails as
   // change_pending. Empty: whoever there is.
   void reconfigure(Env& env, std::vector<Member> members, Done done, std::vector<Member> base = {});
@@ -135,6 +141,8 @@ class Replica : private Runner::Listener {
     Generation generation;
   };
   [[nodiscard]] Status status() const;
+  [[nodiscard]] Chart chart(Instant now) const;  // far/chart.h
+  [[nodiscard]] const Far& far() const { return common_.config.far; }
   [[nodiscard]] Index applied() const { return common_.state.applied().index; }
   [[nodiscard]] Index committed() const { return common_.committed; }
   [[nodiscard]] Index membership_index() const { return common_.membership_index; }  // of Status
@@ -224,6 +232,7 @@ class Replica : private Runner::Listener {
   Backlog backlog_;
   std::unique_ptr<Certifier> certifier_;
   std::unique_ptr<Clerk> clerk_;
+  std::unique_ptr<Pilot> pilot_;
 
   std::string fault_;                         // why it can not begin
   bool apply_due_ = false;                    // not all that is committed is applied: a timer runs

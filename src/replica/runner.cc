@@ -1,5 +1,7 @@
 #include "replica/runner.h"
 
+#include "replica/far/witness_mark.h"
+
 namespace quorate::replica {
 
 namespace rl = replicated_log;
@@ -17,6 +19,12 @@ void Runner::step(Env& env, Protocol::In&& input) {
   if (common_.halted) return;
   protocol_->step(env, std::move(input));
   settle_effects(env);
+}
+
+bool Runner::advise(Env& env, const Advice& advice) {
+  if (common_.halted || !protocol_->advise(env, advice)) return false;
+  settle_effects(env);
+  return true;
 }
 
 std::optional<rl::Refused> Runner::ask(Env& env, std::uint64_t id, rl::Request request) {
@@ -58,6 +66,8 @@ void Runner::carry_out(Env& env, Effect<Bytes, rl::Event>& effect) {
   } else if (auto* persist = std::get_if<Persist>(&effect)) {
     listener_.persisting(persist->writes);
     common_.lineage.pass(*persist);
+    if (common_.config.far.witness) mark_as_a_witness(persist->writes);
+    if (common_.timed.ticket.none()) common_.timed = {persist->ticket, env.now};
     common_.host.persist(persist->ticket, std::move(persist->writes));
   } else if (const auto* set = std::get_if<SetTimer>(&effect)) {
     common_.host.set_timer(common_.lineage.outward(set->id), set->at);

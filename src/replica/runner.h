@@ -45,6 +45,7 @@ class Runner {
   void start(Env& env);
   void step(Env& env, Protocol::In&& input);
   void persisted(Env& env, Ticket host_ticket);
+  bool advise(Env& env, const Advice& advice);  // false: it takes none
   void tell(Env& env, replicated_log::Request request) {
     step(env, Ask<replicated_log::Request>{std::move(request)});
   }

@@ -1,5 +1,7 @@
 #include "replica/snapshot_receiver.h"
 
+#include <algorithm>
+
 #include "core/codec.h"
 #include "replica/state.h"
 
@@ -78,8 +80,9 @@ bool SnapshotReceiver::gives_way(NodeId from, const SnapshotChunk& chunk, Instan
   return now - *doubted_at_ >= timeout_ / 10;
 }
 
-void SnapshotReceiver::tend(Index committed, Instant now) {
-  if (!active() || pinned_ || (index_ > committed && now - progressed_at_ <= 2 * timeout_)) return;
+void SnapshotReceiver::tend(Index committed, Instant now, Duration senders_patience) {
+  const Duration patience = timeout_ + std::max(timeout_, staging_ ? senders_patience : Duration());
+  if (!active() || pinned_ || (index_ > committed && now - progressed_at_ <= patience)) return;
   close();
   home_->discard_staging();
 }

@@ -52,7 +52,7 @@ class SnapshotReceiver {
   [[nodiscard]] bool active() const { return staging_ || staged_; }
   // Drops what came of a state that brings nothing any more, or whose sender is silent, or that the protocol
   // did not take. It may be large, and no other may follow.
-  void tend(Index committed, Instant now);
+  void tend(Index committed, Instant now, Duration senders_patience = {});
   // Closes the staging engine; it was promoted or is not wanted.
   void close();
 

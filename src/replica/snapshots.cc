@@ -30,14 +30,19 @@ Snapshots::Pinned Snapshots::pin() {
 void Snapshots::send(const Env& env, const rl::SendSnapshot& wanted, const Pinned& state) {
   if (senders_.contains(wanted.to) || refused_offers_.contains(wanted.to)) return;
   const Config& config = common_.config;
+  const bool hollow = common_.witnesses.contains(wanted.to);
+  if (config.far.witness && !hollow) {  // it has no state that a full member could use
+    refuse_offer(env, {wanted.to, state.meta.index, false});
+    return common_.arm_tick(env);
+  }
   const std::uint64_t transfer = (config.incarnation << 24U) + next_transfer_++;
-  const SnapshotSender::Pace pace{.chunk_bytes = config.snapshot_chunk_bytes,
+  const SnapshotSender::Pace pace{.chunk_bytes = common_.fitting(config.snapshot_chunk_bytes),
                                   .repeat_after = 3 * config.retry_interval,
                                   .repeat_at_least = config.snapshot_timeout / 2,
                                   .queueing = config.retry_interval / 2};
-  auto [it, fresh] =
-      senders_.try_emplace(wanted.to, transfer, wanted.epoch, state.meta, state.rows, pace, env.now,
-                           &common_.state.model(), state.generation, state.known_epoch);
+  auto [it, fresh] = senders_.try_emplace(
+      wanted.to, transfer, wanted.epoch, state.meta, hollow ? hollowed(*state.rows) : state.rows, pace,
+      env.now, hollow ? hollow_.get() : &common_.state.model(), state.generation, state.known_epoch);
   for (auto& chunk : it->second.fill_window(env.now)) common_.send(wanted.to, chunk);
   common_.arm_tick(env);
   ++sent_.begun;
@@ -89,7 +94,7 @@ std::optional<std::string> Snapshots::tend(Env& env) {
       it = senders_.erase(it);
       continue;
     }
-    if (env.now - sender.progressed_at() > common_.config.snapshot_timeout) {
+    if (env.now - sender.progressed_at() > common_.transfer_patience()) {
       given_up.push_back({to, sender.meta().index, false});
       it = senders_.erase(it);
       continue;
@@ -107,7 +112,7 @@ std::optional<std::string> Snapshots::tend(Env& env) {
   });
   for (auto& delivered : given_up) runner_.tell(env, delivered);
   if (fewer) offer_log_cut(env);
-  receiver_.tend(common_.committed, env.now);
+  receiver_.tend(common_.committed, env.now, common_.transfer_patience());
   return flaw;
 }
 
@@ -121,6 +126,16 @@ std::optional<rl::Restore> Snapshots::on_frame(Env& env, NodeId from, SnapshotCh
     // cut.
     if (frame.generation == generation && frame.meta.index <= started_at_)
       runner_.tell(env, rl::SnapshotReceived{from, epoch, std::move(frame.meta)});
+    return std::nullopt;
+  }
+  // Its sender takes it for the other kind. A witness that joins knows no members yet, and has sent no
+  // sounding.
+  if ((frame.format == hollow_format) != common_.config.far.witness) {
+    const Station own{.name = common_.config.far.name, .witness = true};
+    if (common_.config.far.witness)
+      common_.send(from,
+                   Sounding{common_.config.incarnation, 0, env.now.time_since_epoch(), std::nullopt, own});
+    common_.send(from, SnapshotAck{.transfer = frame.transfer, .refused = true});
     return std::nullopt;
   }
   auto taken = receiver_.chunk(from, frame, env.now);

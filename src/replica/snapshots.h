@@ -10,6 +10,7 @@
 
 #include "core/replicated_log.h"
 #include "replica/common.h"
+#include "replica/far/hollow.h"
 #include "replica/runner.h"
 #include "replica/snapshot_receiver.h"
 #include "replica/snapshot_sender.h"
@@ -76,6 +77,7 @@ class Snapshots {
   Common& common_;
   Runner& runner_;
   Index started_at_ = common_.state.applied().index;  // of the durable state that this process found
+  std::unique_ptr<models::Model> hollow_ = make_hollow_model();  // of what a witness is sent
   std::map<NodeId, SnapshotSender> senders_;
   std::map<NodeId, RefusedOffer> refused_offers_;
   std::vector<replicated_log::SendSnapshot> wanted_;          // asked for while the state was not settled

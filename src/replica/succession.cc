@@ -1,4 +1,5 @@
 // From one generation of the keyspace to the next: docs/adr/0011-generations.md.
+#include "replica/far/pilot.h"
 #include "replica/replica.h"
 
 namespace quorate::replica {
@@ -16,6 +17,7 @@ void Replica::change_protocol(Env& env, const std::string& protocol, GenerationD
   }
   const Descriptor* next = common_.lineage.find(protocol);
   if (next == nullptr || next->begin_with == nullptr) return done(std::unexpected(Failure::invalid));
+  if (pilot_->needs_tail(env.now)) return done(std::unexpected(Failure::unhealthy));
   if (byzantine()) return guard_.motions().change_protocol(env, protocol, std::move(done));
   Succession succession{now.number, now.protocol, protocol};
   succession.known = common_.state.applied().membership;

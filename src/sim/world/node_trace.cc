@@ -30,7 +30,11 @@ void Node::trace_frame(Trace::Line& line, const Bytes& frame) {
                                           "SignatureTold",
                                           "Charter",
                                           "AskRenewal",
-                                          "Present"};
+                                          "Present",
+                                          "Sounding",
+                                          "Ballast",
+                                          "Vouch",
+                                          "Packed"};
   static_assert(std::size(names) == std::variant_size_v<replica::Frame>);
   line.field("frame", names[decoded->index()]);
   if (const auto* inner = std::get_if<replica::ProtocolFrame>(&*decoded)) {

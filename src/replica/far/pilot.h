@@ -1,0 +1,75 @@
+// The part of a replica that deals with distance. It sends the soundings, and gives what they show to the
+// parts that act on it. Under a Byzantine protocol it rests, since any member could lie about its links.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "replica/common.h"
+#include "replica/far/chooser.h"
+#include "replica/far/pacer.h"
+#include "replica/far/placer.h"
+#include "replica/far/soundings.h"
+#include "replica/far/tail.h"
+#include "replica/far/vouches.h"
+#include "replica/reads.h"
+#include "replica/runner.h"
+#include "replica/snapshots.h"
+
+namespace quorate::replica {
+
+class Pilot {
+ public:
+  using ChangeProtocol = std::function<void(Env&, const std::string&)>;
+  Pilot(Common& common, Runner& runner, Reads& reads, Snapshots& snapshots, ChangeProtocol change_protocol);
+
+  void start(Env& env);
+  [[nodiscard]] bool timer(Env& env, TimerId id);  // false: it is none of its own
+  void pump(Env& env);
+  void link_lost(const Env& env) { pacer_.link_lost(env); }
+  [[nodiscard]] bool gathers(const Env& env) { return pacer_.gathers(env); }
+
+  void on_frame(Env& env, NodeId from, Sounding&& sounding);
+  void on_frame(const Env& env, NodeId from, const Ballast& ballast) { soundings_.take(env, from, ballast); }
+  void on_frame(const Env& env, const Vouch& vouch) { vouches_.on_frame(env, vouch); }
+
+  // What happens at this node.
+  void written() { ++written_; }
+  void persisted(const Env& env, Ticket upto);
+  void committed(const Entry& entry) { tail_.committed(entry); }
+  void durable(Env& env, SnapshotMeta state);  // the log may be cut behind it
+  void reads_by_lease(const Env& env) { leases_until_ = env.now + common_.config.far.remembers; }
+  void read_stale(const Env& env, Duration stale, ReadDone done);
+
+  // A change of protocol ends a witness's tail, so no full member may need it.
+  [[nodiscard]] bool needs_tail(Instant now) const;
+  [[nodiscard]] Chart chart(Instant now) const;
+
+ private:
+  static constexpr TimerId tick_timer{(3ULL << 62U) + 32};
+
+  [[nodiscard]] bool active() const { return common_.config.far.sounds && !common_.lineage.byzantine(); }
+  [[nodiscard]] Station station(Instant now) const;
+  void tick(Env& env);
+  void sound(const Env& env, NodeId only = {});
+  void lead(Env& env);
+  void cut_tail(Env& env);
+
+  Common& common_;
+  Snapshots& snapshots_;
+  ChangeProtocol change_protocol_;
+  Soundings soundings_;
+  Pacer pacer_;
+  Placer placer_;
+  Chooser chooser_;
+  Vouches vouches_;
+  Tail tail_;
+  Latest disk_{5};
+  std::uint64_t written_ = 0;  // since the last tick
+  std::uint64_t writes_ = 0;   // as Station has them
+  Instant leases_until_ = Instant::min();
+  Instant vouches_until_ = Instant::min();
+};
+
+}  // namespace quorate::replica
