@@ -48,8 +48,23 @@ std::string Network::Fate::json() const {
   return list + "]";
 }
 
-Network::Fate Network::send(Moment now, std::uint32_t from, std::uint32_t to) {
+void Network::lay(std::span<const Region> regions) {
+  for (std::uint32_t from = 0; from < regions.size(); ++from) {
+    for (std::uint32_t to = 0; to < regions.size(); ++to)
+      lay(from, to, {.latency = round_trip(regions[from], regions[to]) / 2});
+  }
+}
+
+Network::Fate Network::send(Moment now, std::uint32_t from, std::uint32_t to, std::size_t bytes) {
   if (!carries(from, to)) return {};
+  if (const auto laid = ways_.find(key(from, to)); laid != ways_.end()) {
+    auto& [way, busy] = laid->second;
+    busy = std::max(busy, now);
+    if (way.bytes_a_second != 0)
+      busy += Duration(1s) * static_cast<std::int64_t>(bytes) / static_cast<std::int64_t>(way.bytes_a_second);
+    if (way.loss > 0 && rng_.chance(way.loss)) return {};
+    now = busy + way.latency;
+  }
   if (now_.loss > 0 && rng_.chance(now_.loss)) return {};
   Fate fate;
   fate.arrivals[fate.count++] = arrival(now, from, to);

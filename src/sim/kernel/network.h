@@ -5,11 +5,13 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <span>
 #include <string>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
+#include "core/regions.h"
 #include "core/rng.h"
 #include "sim/kernel/clock.h"
 
@@ -56,6 +58,15 @@ class Network {
   [[nodiscard]] std::vector<std::pair<std::uint32_t, std::uint32_t>> cuts(std::uint32_t machines) const;
   void clog(std::uint32_t from, std::uint32_t to, Moment until) { link(from, to).clogged = until; }
 
+  // What one direction of a link adds to the conditions of all. It stays when the network heals.
+  struct Way {
+    Duration latency{};
+    double loss = 0;
+    std::uint64_t bytes_a_second = 0;  // frames wait for each other; 0: any number
+  };
+  void lay(std::uint32_t from, std::uint32_t to, Way way) { ways_[key(from, to)].way = way; }
+  void lay(std::span<const Region> regions);  // the links among machines that stand there, by their slots
+
   // What becomes of a frame sent now.
   struct Fate {
     std::array<Moment, 2> arrivals{};
@@ -63,7 +74,7 @@ class Network {
     bool corrupt = false;
     [[nodiscard]] std::string json() const;  // the arrivals, for traces
   };
-  Fate send(Moment now, std::uint32_t from, std::uint32_t to);
+  Fate send(Moment now, std::uint32_t from, std::uint32_t to, std::size_t bytes = 0);
   [[nodiscard]] Rng& rng() { return rng_; }
 
  private:
@@ -71,6 +82,10 @@ class Network {
     int cuts = 0;
     Moment clogged{};
     Moment last{};  // arrival of the newest frame that keeps order
+  };
+  struct Laid {
+    Way way;
+    Moment busy{};  // with the frames so far, until then
   };
   static std::uint64_t key(std::uint32_t from, std::uint32_t to) { return std::uint64_t{from} << 32U | to; }
   Link& link(std::uint32_t from, std::uint32_t to) { return links_[key(from, to)]; }
@@ -81,6 +96,7 @@ class Network {
   Rng rng_;
   std::unordered_map<std::uint64_t, Link> links_;  // those that were used
   std::map<std::uint64_t, Wall> walls_;
+  std::map<std::uint64_t, Laid> ways_;
 };
 
 }  // namespace quorate::sim

@@ -175,6 +175,7 @@ void Clients::write(std::uint32_t client, Node& node, std::size_t at) {
     if (stage_->companion != nullptr) stage_->companion->answered(command, *outcome);
     stage_->model.result(*outcome, history_[at]);
     stage_->checks.acknowledged(id_of(at));
+    near_.acknowledged(stage_->now, stage_->checks.place_of(id_of(at)).index);
     seen_ = std::max(seen_, asked.node->replica().applied());
     count_owed(asked);
     end(client, at, End::answered);
@@ -183,6 +184,8 @@ void Clients::write(std::uint32_t client, Node& node, std::size_t at) {
 }
 
 void Clients::read(std::uint32_t client, Node& node, std::size_t at) {
+  if (stage_->tuning.near_reads && at % 3 == 1 && clients_[client].only == nullptr)
+    return read_near(client, node, at);
   const bool lease = clients_[client].rng.chance(stage_->tuning.lease_reads);
   const auto mode = lease ? replicated_log::ReadMode::lease : replicated_log::ReadMode::quorum;
   const Asked asked{&node, node.now(), stage_->patience.asked(node)};
@@ -201,6 +204,28 @@ void Clients::read(std::uint32_t client, Node& node, std::size_t at) {
   // From that index on a read is linearizable too, so the same judges apply.
   if (reads_at_index(at)) return node.keyspace().read_from(seen_, std::move(done));
   node.keyspace().read(mode, std::move(done));
+}
+
+// Such a read is no part of the history that must be linearizable.
+void Clients::read_near(std::uint32_t client, Node& node, std::size_t at) {
+  Rng& rng = clients_[client].rng;
+  history_[at].stale_allowed = true;
+  NearJudge::Read read{.node = node.id(), .process = node.process(), .asked = stage_->now};
+  // The bound rests on clocks, as leases do.
+  if (stage_->tuning.lease_reads > 0 && rng.chance(0.6)) {
+    read.stale = rng.between(Duration(0), Duration(80ms));
+  } else if (rng.chance(0.5)) {
+    read.from = seen_;
+  }
+  auto done = [this, client, at, &node, read](replica::Outcome<Index> outcome) {
+    if (!outcome || node.dead()) return end(client, at, End::nothing);
+    if (auto wrong = near_.answered(read, node.replica().applied(), stage_->checks.last_committed()))
+      stage_->checks.fail("near reads", *wrong);
+    stage_->model.answer(node.replica().model().query(stage_->model.query(history_[at])), history_[at]);
+    end(client, at, End::answered);
+  };
+  if (read.stale) return node.keyspace().read_stale(*read.stale, std::move(done));
+  node.keyspace().read_from(read.from, std::move(done));
 }
 
 bool Clients::reads_at_index(std::size_t at) const { return stage_->tuning.index_reads && at % 2 == 0; }
@@ -282,7 +307,7 @@ void Clients::end(std::uint32_t client, std::size_t at, End how) {
   if (how == End::answered) {
     op.returned = ++position_;
     ++acknowledged_;
-    if (op.kind != check::OpKind::get || !reads_at_index(at)) ++by_quorum_;
+    if (op.kind != check::OpKind::get || !(reads_at_index(at) || op.stale_allowed)) ++by_quorum_;
     if (c.only != nullptr && !c.steady) {
       if (op.kind == check::OpKind::get) {
         c.done = true;
@@ -308,7 +333,7 @@ check::History Clients::judged() const {
   check::History out;
   out.reserve(history_.size());
   for (std::size_t i = 0; i < history_.size(); ++i) {
-    if (void_[i]) continue;
+    if (void_[i] || history_[i].stale_allowed) continue;
     if (stage_->companion != nullptr && history_[i].kind != check::OpKind::get &&
         stage_->companion->refused(stage_->model.command(history_[i], id_of(i))))
       continue;

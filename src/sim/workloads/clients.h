@@ -10,6 +10,7 @@
 
 #include "check/history.h"
 #include "core/rng.h"
+#include "sim/judges/near_judge.h"
 #include "sim/world/node.h"
 #include "sim/world/stage.h"
 
@@ -66,6 +67,7 @@ class Clients {
   void operate(Node& node, std::size_t at, bool run);
   void write(std::uint32_t client, Node& node, std::size_t at);
   void read(std::uint32_t client, Node& node, std::size_t at);
+  void read_near(std::uint32_t client, Node& node, std::size_t at);
   // What a client is told instead of an answer must be true, and must have a reason.
   struct Asked {
     Node* node;
@@ -92,6 +94,7 @@ class Clients {
   check::History history_;
   std::vector<bool> void_;  // of history_: reported as not done
   std::uint64_t position_ = 0;
+  NearJudge near_;
   Index seen_;  // the highest that a node had applied when it answered
   std::uint32_t open_ = 0;
   bool stopped_ = false;

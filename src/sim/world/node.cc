@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/codec.h"
+#include "replica/far/packing.h"
 #include "sim/faults/ambush.h"
 #include "sim/faults/damaged_frame.h"
 #include "sim/faults/frame_kind.h"
@@ -126,6 +127,7 @@ void Node::reconfigure_alone(std::vector<Member> members, replica::Done done, st
 void Node::sends(NodeId to, Bytes frame) {
   const std::uint32_t target = slot_of(to);
   if (to.none() || target >= most_nodes || target == slot()) return;
+  frame = replica::unpacked(frame).value_or(Bytes());  // judges and faults look into frames
   const auto stamp = tells(to, frame);
   if (stage_->ambushes != nullptr && stage_->ambushes->sends(*this, target, frame, stamp)) return;
   if (stage_->kernel.losing_answers != 0 && frame_is<replica::ForwardAnswer>(frame)) return;
@@ -136,7 +138,7 @@ void Node::sends(NodeId to, Bytes frame) {
 }
 
 void Node::transmit(std::uint32_t target, Bytes frame, ReadJudge::Stamp stamp) {
-  const auto fate = stage_->network.send(stage_->now, slot(), target);
+  const auto fate = stage_->network.send(stage_->now, slot(), target, frame.size());
   stage_->patience.sent(slot(), target, fate);
   if (stage_->trace != nullptr) {
     Trace::Line line(*stage_->trace, stage_->now, "send");
@@ -154,6 +156,13 @@ void Node::transmit(std::uint32_t target, Bytes frame, ReadJudge::Stamp stamp) {
   }
   stage_->kernel.deliver(fate,
                          {EventKind::deliver, target, stamp, id().value, std::move(frame), stage_->group});
+}
+
+// A link that is cut may close, while the process at its other end lives.
+void Node::misses(std::uint32_t from) {
+  stage_->patience.harmed(from, slot(), stage_->now);
+  if (stage_->tuning.replica.far.adapts && is_open() && !paused() && !halted())
+    keyspace().link_lost(NodeId(from + 1));
 }
 
 void Node::arrives(const Event& frame) {

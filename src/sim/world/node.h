@@ -61,7 +61,7 @@ class Node final : public WatchedReplica {
   void harmed(Moment until) override { stage_->patience.harmed(slot(), until); }
   void sends(NodeId to, Bytes frame) override;
   void arrives(const Event& frame) override;
-  void misses(std::uint32_t from) override { stage_->patience.harmed(from, slot(), stage_->now); }
+  void misses(std::uint32_t from) override;
   void appends(Ticket ticket, const std::vector<Write>& writes) override;
   void state_durable(Index upto) override;
   void log_given_up(const std::map<RecordKey, Bytes>& records) override;

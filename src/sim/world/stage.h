@@ -34,6 +34,7 @@ struct Tuning {
   bool index_reads = false;    // every other read names the newest index that a client has seen
   bool transactions = false;   // clients of the etcd model ask for all kinds, and read the past
   std::int64_t drift_ppm = 0;  // clocks run at most this much fast or slow
+  bool near_reads = false;     // every third read is of a weaker level
   bool tries_leaders = true;   // the skeptic and the trials aim at the leaders of each generation
 };
 

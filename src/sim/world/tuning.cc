@@ -6,6 +6,28 @@
 
 namespace quorate::sim {
 
+namespace {
+
+// Edition 4. The judges' bounds are in configured time-outs, so the adapted ones stay near those, and leaders
+// move only where a fault says so. Trials of larger distances are in sim/far.
+void draw_distance(RunState& run) {
+  Rng rng(run.seed ^ 0x4641'5221);
+  if (run.options.edition < 4 || run.options.crash || run.options.byzantine() || !rng.chance(0.3)) return;
+  Tuning& tuning = run.stage.tuning;
+  replica::Far& far = tuning.replica.far;
+  far.sounds = true;
+  far.adapts = rng.chance(0.8);
+  far.interval = rng.between(Duration(20ms), Duration(100ms));
+  far.remembers = rng.between(Duration(0), Duration(300ms));
+  far.longest_patience = tuning.settings.election_timeout * 3 / 2;
+  far.settle = 1h;
+  tuning.near_reads = rng.chance(0.5);
+  if (tuning.lease_reads > 0 && !run.options.lease_reads && rng.chance(0.5))
+    tuning.lease_reads = 0.02;  // so that leaders waive their leases, and take them up again
+}
+
+}  // namespace
+
 void draw_tuning(RunState& run) {
   Rng rng = run.stage.rng.fork();
   Tuning& tuning = run.stage.tuning;
@@ -82,6 +104,7 @@ void draw_tuning(RunState& run) {
   network.jitter = rng.between(Duration(50us), Duration(2ms));
   run.stage.network.adopt_as_usual();
   run.length = rng.between(Duration(3s), Duration(7s));
+  draw_distance(run);
 }
 
 void draw_faults(RunState& run, const ByzantineLimits& limits) {
