@@ -30,7 +30,9 @@ net::PeersConfig links_of(const NodeConfig& config, const Keys& keys) {
 }  // namespace
 
 Links::Links(boost::asio::io_context& context, const NodeConfig& config, std::shared_ptr<Keys> keys)
-    : keys_(std::move(keys)), peers_(context, links_of(config, *keys_), *this) {}
+    : keys_(std::move(keys)), peers_(context, links_of(config, *keys_), *this) {
+  for (const auto& [peer, delay] : config.delays) delays_.try_emplace(peer, context, delay);
+}
 
 std::expected<void, std::string> Links::serve(node::Node& node, const std::vector<net::Address>& listen) {
   node_ = &node;
@@ -59,6 +61,12 @@ void Links::keep_key(NodeId member, const std::string& key) {
 }
 
 void Links::received(NodeId from, KeyspaceId keyspace, Bytes frame) {
+  const auto line = delays_.find(from);
+  if (line == delays_.end()) return take(from, keyspace, frame);
+  line->second.pass([this, from, keyspace, frame = std::move(frame)] { take(from, keyspace, frame); });
+}
+
+void Links::take(NodeId from, KeyspaceId keyspace, const Bytes& frame) {
   if (std::exchange(unchecked_, false) && peers_.check_keys()) return;  // it may have come by a closed link
   node_->receive(from, keyspace, frame);
 }
@@ -70,7 +78,12 @@ void Links::connection_changed(NodeId peer, bool connected) {
     return;
   }
   up_.erase(peer);
-  node_->disconnected(peer);
+  const auto line = delays_.find(peer);
+  if (line == delays_.end()) return node_->disconnected(peer);
+  line->second.pass([this, peer] {
+    node_->lanes().gather();
+    if (!is_up(peer)) node_->disconnected(peer);
+  });
 }
 
 // Only nodes of a pool and members of Byzantine keyspaces are held to a key: the others may run release 0.1,

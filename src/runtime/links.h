@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "net/peers.h"
+#include "runtime/delay_line.h"
 #include "runtime/keys.h"
 #include "runtime/node.h"
 
@@ -24,7 +26,10 @@ class Links final : private net::PeersHandler {
   [[nodiscard]] std::expected<void, std::string> serve(node::Node& node,
                                                        const std::vector<net::Address>& listen);
   void flush() { peers_.flush(); }
-  void stop() { peers_.stop(); }
+  void stop() {
+    delays_.clear();
+    peers_.stop();
+  }
   [[nodiscard]] net::Peers& peers() { return peers_; }
   [[nodiscard]] bool is_up(NodeId peer) const { return up_.contains(peer); }
 
@@ -37,6 +42,7 @@ class Links final : private net::PeersHandler {
 
  private:
   void received(NodeId from, KeyspaceId keyspace, Bytes frame) override;
+  void take(NodeId from, KeyspaceId keyspace, const Bytes& frame);
   void connection_changed(NodeId peer, bool connected) override;
   [[nodiscard]] std::optional<std::string> wrong_key(NodeId peer, const std::string& key,
                                                      bool dialled) override;
@@ -58,6 +64,7 @@ class Links final : private net::PeersHandler {
   std::shared_ptr<Keys> keys_;
   std::set<NodeId> up_;
   bool unchecked_ = false;  // members or their keys have changed since the links were checked
+  std::map<NodeId, DelayLine> delays_;
   net::Peers peers_;
 };
 

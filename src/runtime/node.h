@@ -61,6 +61,7 @@ struct NodeConfig {
   std::function<NodeId(NodeId)> listed_as = {};      // a member's id in `addresses`, if not its own
   node::Recall recall = {};                          // of its pool, which is one of the participants
   std::size_t cores = 1;                             // reactors at most; one begins when it gets a keyspace
+  std::map<NodeId, Duration> delays = {};            // of all that comes from these peers, for trials
 };
 
 class Files;

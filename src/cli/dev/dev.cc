@@ -371,6 +371,10 @@ int dev(std::vector<std::string> args) {
   app.add_option("--dns-port", options.dns_port, "with --model consul: the first port for DNS (8600)")
       ->check(CLI::Range(1, 65535))
       ->type_name("P");
+  app.add_option("--regions", options.regions,
+                 "delay the links as between these regions, one for each node: virginia, ohio, oregon, "
+                 "ireland, frankfurt, tokyo, sao-paulo")
+      ->type_name("LIST");
   app.add_flag("--verifiable", options.verifiable, "keep a log that outsiders can verify, from now on");
   app.add_flag("--tls", options.tls,
                "use TLS for clients and peers, with a generated certificate in DIR/tls/cert.pem");

@@ -89,6 +89,32 @@ fs::path note_of_cluster() {
   return {};
 }
 
+std::expected<void, std::string> set_regions(const DevOptions& options, DevPlan& plan) {
+  constexpr std::size_t most_nodes = 9;
+  if (options.regions.empty()) return {};
+  auto regions = parse_regions(options.regions);
+  if (!regions) return std::unexpected("--regions: " + regions.error());
+  const std::size_t nodes = !plan.nodes.empty() ? plan.nodes.size() : options.nodes;
+  if (nodes != 0 && nodes != regions->size())
+    return std::unexpected(fmt::format("--regions must name one region for each of the {} nodes", nodes));
+  if (regions->size() > most_nodes) return std::unexpected("--regions must name at most 9 regions");
+  plan.regions = *std::move(regions);
+  return {};
+}
+
+// Each node holds back what it receives for half of the round trip.
+std::string site_keys(const DevPlan& plan, const DevNode& node) {
+  if (plan.regions.size() != plan.nodes.size()) return {};
+  const Region here = plan.regions.at(node.id - 1);
+  std::string delays;
+  for (const auto& other : plan.nodes) {
+    if (other.id == node.id) continue;
+    const Duration delay = round_trip(here, plan.regions.at(other.id - 1)) / 2;
+    delays += fmt::format("{}\"{}={}us\"", delays.empty() ? "" : ", ", other.id, delay / 1us);
+  }
+  return fmt::format("region = \"{}\"\ndelays = [{}]\n", here.name(), delays);
+}
+
 }  // namespace
 
 std::expected<DevPlan, std::string> read_cluster_file(const std::string& directory) {
@@ -112,6 +138,8 @@ std::expected<DevPlan, std::string> read_cluster_file(const std::string& directo
                             .peer = port_of(node.at("peer")),
                             .data = std::string(node.at("data").as_string())});
       if (const auto* dns = node.as_object().if_contains("dns")) plan.nodes.back().dns = port_of(*dns);
+      if (const auto* region = node.as_object().if_contains("region"))
+        plan.regions.push_back(parse_regions(std::string(region->as_string())).value().front());
     }
   } catch (const std::exception& error) {
     return std::unexpected(plan.cluster_file() + " is damaged (" + error.what() +
@@ -177,13 +205,15 @@ std::expected<DevPlan, std::string> make_plan(const DevOptions& options) {
     return std::unexpected(fmt::format(
         "{} holds a cluster without TLS; leave --tls out, or use another --data", options.directory));
   }
+  if (auto set = set_regions(options, *plan); !set) return std::unexpected(set.error());
   if (found == 0) {
     plan->tls = options.tls;
     plan->protocol = options.protocol.empty() ? "raft" : options.protocol;
     if (!options.model.empty()) plan->model = options.model;
     const auto protocol = registry::find(plan->protocol);
     if (!protocol) return std::unexpected(protocol.error());
-    plan->nodes.resize(options.nodes == 0 ? (*protocol)->nodes_for(1) : options.nodes);
+    const std::size_t asked = std::max(options.nodes, plan->regions.size());
+    plan->nodes.resize(asked == 0 ? (*protocol)->nodes_for(1) : asked);
   }
   plan->verifiable = plan->verifiable || options.verifiable;
   Ports ports;
@@ -231,6 +261,8 @@ std::expected<void, std::string> write_cluster_file(const DevPlan& plan) {
                         node.id == 1 ? "" : ",", node.id, node.pid, local(node.client), local(node.peer),
                         boost::json::serialize(boost::json::string(node.data)));
     if (node.dns != 0) text.insert(text.size() - 1, fmt::format(R"(,"dns":"{}")", local(node.dns)));
+    if (node.id <= plan.regions.size())
+      text.insert(text.size() - 1, fmt::format(R"(,"region":"{}")", plan.regions.at(node.id - 1).name()));
   }
   text += fmt::format("],\"protocol\":\"{}\"", plan.protocol);
   if (plan.model != "etcd") text += fmt::format(",\"model\":\"{}\"", plan.model);
@@ -284,8 +316,9 @@ std::string node_configuration(const DevPlan& plan, const DevNode& node) {
       "FILE\n"
       "cluster = \"dev\"\n\n[node]\nid = {}\ndata = {}\npeers = [{}]\nhost = \"127.0.0.{}\"\ncores = {}\n{}\n"
       "[[keyspace]]\nname = \"default\"\nprotocol = \"{}\"\nmodel = \"{}\"\nlisten = \"{}\"\n{}",
-      node.id, quoted(node.data), peers, node.id, cores, peer_tls, plan.protocol, plan.model,
-      local(node.client), (plan.verifiable ? "verifiable = true\n" : "") + client_tls + dns + ledger);
+      node.id, quoted(node.data), peers, node.id, cores, site_keys(plan, node) + peer_tls, plan.protocol,
+      plan.model, local(node.client),
+      (plan.verifiable ? "verifiable = true\n" : "") + client_tls + dns + ledger);
 }
 
 }  // namespace quorate::cli

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "core/regions.h"
+
 namespace quorate::cli {
 
 struct DevNode {
@@ -26,6 +28,7 @@ struct DevPlan {
   bool verifiable = false;
   std::vector<DevNode> nodes;
   std::vector<std::string> moved;  // what to tell of nodes that listen elsewhere than they were asked to
+  std::vector<Region> regions;     // of each node; empty: no delays
 
   [[nodiscard]] std::string cluster_file() const { return directory + "/cluster.json"; }
   // One certificate for all nodes, for clients and peers; it signs itself, so that it is also whom to trust.
@@ -43,6 +46,7 @@ struct DevOptions {
   bool tls = false;            // false: as found
   std::uint16_t dns_port = 0;  // 0: as found, or 8600
   bool verifiable = false;     // likewise
+  std::string regions{};       // empty: as found
 };
 
 // That clients of the model know by heart.

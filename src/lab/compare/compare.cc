@@ -22,6 +22,19 @@ void Waits::add(Wait one) {
   if (one.end == Wait::End::decided) ms.add(one.ms);
 }
 
+void Terms::stand_in(std::vector<Region> those) {
+  regions = std::move(those);
+  latency = {};
+  for (const Region from : regions) {
+    for (const Region to : regions) latency = std::max(latency, quorate::round_trip(from, to) / 2);
+  }
+}
+
+Duration Terms::latency_of(std::uint32_t from, std::uint32_t to) const {
+  if (regions.empty()) return latency;
+  return quorate::round_trip(regions[from % regions.size()], regions[to % regions.size()]) / 2;
+}
+
 std::uint32_t nodes_under(const Terms& terms, const Entry& protocol) {
   constexpr std::uint32_t crowd = 50;  // among a few nodes, gossip shows nothing of its nature
   if (terms.nodes != 0) return terms.nodes;
@@ -41,7 +54,7 @@ Setup world(const Terms& terms, std::uint32_t nodes, Trouble trouble, const bool
     const bool lost =
         (trouble == Trouble::loss && rng.chance(.2)) || (trouble == Trouble::split && from % 2 != to % 2);
     if (struck && (cut || lost)) return std::nullopt;
-    return struck && slow ? terms.latency * slower : terms.latency;
+    return terms.latency_of(from, to) * (struck && slow ? slower : 1);
   };
   setup.disk = [=, &struck](std::uint32_t node) {
     return struck && trouble == Trouble::slow && node == other ? terms.sync * slower : terms.sync;

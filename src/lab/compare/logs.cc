@@ -265,6 +265,7 @@ void measure_as(Row& row, const Terms& terms, bool throughput) {
   LogRun<D>(row, terms).costs(row);
   Terms no_disk = terms;
   no_disk.sync = {};
+  no_disk.regions.clear();
   Row quick = row;
   LogRun<D>(row, no_disk).costs(quick);
   row.delays = quick.latency_ms.mean() / to_ms(terms.latency);

@@ -207,6 +207,7 @@ void measure_as(Row& row, const Terms& terms) {
   row.latency_ms = best.known_ms;
   Terms no_disk = terms;
   no_disk.sync = {};
+  no_disk.regions.clear();
   row.delays = decide<D>(row, no_disk, Trouble::none, all).known_ms.mean() / to_ms(terms.latency);
   for (std::size_t i = 0; i < troubles.size(); ++i)
     row.waits[i] = decide<D>(row, terms, troubles[i], all).waits;

@@ -8,7 +8,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "core/regions.h"
 #include "lab/experiment.h"
 #include "lab/protocols.h"
 #include "lab/sample.h"
@@ -21,7 +23,12 @@ struct Terms {
   Duration latency = 10ms;   // of a message
   Duration sync = 1ms;       // of a disk
   std::uint32_t seeds = 20;  // runs for each figure that depends on chance
+  // The nodes stand there, in turn. Time-outs are still made of `latency`, which is then that of the longest
+  // link.
+  std::vector<Region> regions = {};
 
+  void stand_in(std::vector<Region> those);
+  [[nodiscard]] Duration latency_of(std::uint32_t from, std::uint32_t to) const;
   [[nodiscard]] Duration round_trip() const { return latency * 2 + sync; }
   [[nodiscard]] Duration watched() const { return round_trip() * 1500; }  // behind a trouble
 };

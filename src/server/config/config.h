@@ -17,6 +17,8 @@
 #include "core/one_line.h"
 #include "core/time.h"
 #include "net/address.h"
+#include "replica/far/level.h"
+#include "replica/far/settings.h"
 #include "tls/context.h"
 
 namespace quorate::net {
@@ -121,6 +123,16 @@ struct Keyspace {
   std::uint64_t verifiable_keep = 4'000'000;  // ... and keeps so many entries of it; 0: all
   std::shared_ptr<const Ethereum> ethereum;   // of a keyspace with that model
   bool resting_clock = false;                 // under a Byzantine protocol: replica::Config
+  replica::Far far = {.sounds = true, .adapts = true};  // it adapts unless a time-out is set
+  std::string leader = {};                              // a node or a region that the lead is pinned to
+  replica::ReadLevel reads = {};                        // of requests that name no level
+};
+
+struct Site {  // where a node stands (docs/guide/far-apart.md)
+  std::string region;
+  std::uint32_t priority = 0;
+  bool witness = false;
+  std::map<NodeId, Duration> delays;  // runtime::NodeConfig
 };
 
 struct Pooling {  // a node's part in a pool
@@ -167,6 +179,7 @@ struct Config {
   std::shared_ptr<const net::Secrets> peer_secrets;  // (quorum.auth.*) for logins between servers
   Pooling pool;
   std::size_t cores = 0;  // reactors at most; 0: as many as this process may use
+  Site site = {};
 };
 
 // From the cluster's name and first members, the same at every node.

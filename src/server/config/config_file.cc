@@ -10,6 +10,7 @@
 #include "server/config/auth_token.h"
 #include "server/config/client_limits.h"
 #include "server/config/config.h"
+#include "server/config/far_keys.h"
 #include "server/config/keyspace_text.h"
 #include "server/config/reachable.h"
 #include "server/config/section.h"
@@ -122,16 +123,15 @@ void read_node(Section& section, Config& config) {
   }
   if (config.join && config.peer_urls.empty()) section.missing("listen", "where other nodes reach this one");
   config.name = section.text("name", config.id.none() ? "" : "n" + to_string(config.id));
+  read_site(section, config);
   config.segment_bytes = section.bytes("log_segment", config.segment_bytes, 1U << 20U);
   config.log_bytes = section.bytes("log_limit", std::max(config.log_bytes, 4 * config.segment_bytes),
                                    4 * config.segment_bytes);
   config.log_directory = section.text("log", "");
   config.repair = section.choice("repair", "auto", {"auto", "refuse"}) == "auto";
-  config.memory_bytes = section.bytes("memory", 0, 32U << 20U);
+  config.memory_bytes = section.bytes("memory", config.memory_bytes, 32U << 20U);
   config.cores = section.number("cores", 0, 1, most_cores);
-  config.pool.zone = section.text("zone", "");
-  if (!config.pool.zone.empty() && !is_node_name(config.pool.zone))
-    section.fail(*section.find("zone"), "zone", "must be at most 64 letters, digits, '-', '_' and '.'");
+  config.pool.zone = read_plain_name(section, "zone");
   config.pool.host = section.text("host", "");
   if (const auto& host = config.pool.host;
       !host.empty() && (is_wildcard(host) || !net::parse_address(net::to_string({host, 1}))))
@@ -200,6 +200,15 @@ struct KnownNames {
   const std::vector<std::string>& models;
 };
 
+void read_protocol(Section& section, const KnownNames& known, Keyspace& keyspace) {
+  if (section.text("protocol", "") != "auto") {
+    keyspace.protocol = section.choice("protocol", "raft", known.protocols);
+    return;
+  }
+  keyspace.protocol_at_first = true;
+  keyspace.far.usual_protocol = keyspace.protocol;
+}
+
 Keyspace read_keyspace(Section& section, const KnownNames& known) {
   Keyspace keyspace;
   keyspace.name = section.text("name", "");
@@ -208,7 +217,7 @@ Keyspace read_keyspace(Section& section, const KnownNames& known) {
   if (!std::ranges::all_of(keyspace.name, plain) || keyspace.name.size() > 64) {
     section.fail(*section.find("name"), "name", "must be at most 64 letters, digits, '-' and '_'");
   }
-  keyspace.protocol = section.choice("protocol", "raft", known.protocols);
+  read_protocol(section, known, keyspace);
   keyspace.model = section.choice("model", "etcd", known.models);
   if (auto table = section.table("tls")) keyspace.tls = read_tls(*table, "keyspace.tls");
   if (auto table = section.table("zookeeper")) {
@@ -257,6 +266,7 @@ Keyspace read_keyspace(Section& section, const KnownNames& known) {
       keyspace.options[name] = table->number(name, 0, 0, INT32_MAX);
     }
   }
+  read_far_keys(section, keyspace);
   read_users(section, keyspace);
   read_client_limits(section, keyspace);
   keyspace.consul = read_consul(section, keyspace);
@@ -293,6 +303,7 @@ Config read_all(const toml::table& root, const std::string& file, const KnownNam
     if (!element.is_table()) top.fail(element, "keyspace", "must be an array of tables: [[keyspace]]");
     Section section(file, "keyspace", *element.as_table());
     Keyspace keyspace = read_keyspace(section, known);
+    put_at_site(keyspace, config);
     for (const auto& other : config.keyspaces) {
       if (other.name == keyspace.name)
         section.fail(element, "name", "keyspace \"" + keyspace.name + "\" is there twice");

@@ -191,6 +191,7 @@ Or<void> set_timing(const EtcdFlags& flags, Keyspace& keyspace) {
     return wrong(flags.heartbeat_interval > longest ? "--heartbeat-interval" : "--election-timeout",
                  "must be at most " + std::to_string(longest) + " ms");
   }
+  keyspace.far.adapts = flags.heartbeat_interval == 0 && flags.election_timeout == 0;
   if (flags.heartbeat_interval != 0) {
     keyspace.heartbeat = std::chrono::milliseconds(flags.heartbeat_interval);
     keyspace.election_timeout = std::max<Duration>(keyspace.election_timeout, 10 * keyspace.heartbeat);
@@ -474,6 +475,7 @@ std::expected<Config, std::string> from_etcd_flags(const EtcdFlags& flags, const
     config.warnings.push_back("--max-request-bytes counts as " + std::to_string(largest_request_bytes) +
                               ": members can not send each other larger requests");
   }
+  keyspace->far.name = config.name;
   config.keyspaces.push_back(std::move(*keyspace));
   note_plain_text(config);
   return config;

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "cluster/names.h"
+#include "server/config/far_keys.h"
 #include "server/config/section.h"
 #include "server/consul/consul_config.h"
 
@@ -66,12 +67,17 @@ bool serves_tls(const Keyspace& keyspace) {
   return keyspace.tls && std::ranges::any_of(keyspace.listen, &net::Address::tls);
 }
 
+// Time-outs that are not named adapt.
+void put_timing(toml::table& table, const Keyspace& keyspace) {
+  if (keyspace.far.adapts) return;
+  table.insert("heartbeat", in_units(keyspace.heartbeat));
+  table.insert("election_timeout", in_units(keyspace.election_timeout));
+}
+
 // What etcd's flags can say.
 toml::table table_of_flags(const Keyspace& keyspace) {
   const auto number = [](auto value) { return static_cast<std::int64_t>(value); };
-  toml::table table{{"heartbeat", in_units(keyspace.heartbeat)},
-                    {"election_timeout", in_units(keyspace.election_timeout)},
-                    {"flush_after_entries",
+  toml::table table{{"flush_after_entries",
                      std::clamp<std::int64_t>(number(keyspace.flush_after_entries), 100, 100'000'000)},
                     {"compaction_period", in_units(keyspace.compaction_period)},
                     {"compaction_revisions", keyspace.compaction_revisions},
@@ -90,6 +96,7 @@ toml::table table_of_flags(const Keyspace& keyspace) {
                     {"cors", array_of(keyspace.cors)},
                     {"auth_token_ttl", in_units(keyspace.token_ttl)},
                     {"bcrypt_cost", number(keyspace.password_cost)}};
+  put_timing(table, keyspace);
   if (keyspace.quota != 0) table.insert("quota", number(keyspace.quota));
   if (const auto& jwt = keyspace.jwt) {
     std::string token = "jwt,sign-method=" + jwt->method + ",ttl=" + std::to_string(jwt->ttl / 1s) + "s";
@@ -173,8 +180,8 @@ std::string text_of(const Keyspace& keyspace, const Config& node) {
 
 std::expected<std::string, std::string> text_of(const std::vector<std::string>& given,
                                                 const std::string& model, const Keyspace& like) {
-  toml::table table{{"heartbeat", in_units(like.heartbeat)},
-                    {"election_timeout", in_units(like.election_timeout)}};
+  toml::table table;
+  put_timing(table, like);
   if (model == "etcd" || model == "redis") table.insert("quota", "2GiB");
   if (serves_tls(like)) table.insert("tls", tls_table(*like.tls));
   if (serves_tls(like) && like.tls->verify && !like.users_by_certificate) table.insert(anonymous_key, true);
@@ -206,6 +213,7 @@ std::expected<Keyspace, std::string> keyspace_of(const KeyspaceText& told, const
   table.insert_or_assign("advertise", net::to_string({host.advertised, told.port}));
   auto keyspace = read_keyspace_table(written(table), protocols, models);
   if (!keyspace) return keyspace;
+  put_at_site(*keyspace, node);
   // This node shows its own certificate, if it has one.
   const tls::Settings* first =
       node.keyspaces.empty() || !serves_tls(node.keyspaces.front()) ? nullptr : &*node.keyspaces.front().tls;
