@@ -129,7 +129,7 @@ void read_node(Section& section, Config& config) {
                                    4 * config.segment_bytes);
   config.log_directory = section.text("log", "");
   config.repair = section.choice("repair", "auto", {"auto", "refuse"}) == "auto";
-  config.memory_bytes = section.bytes("memory", config.memory_bytes, 32U << 20U);
+  config.memory_bytes = section.bytes("memory", 0, 32U << 20U);
   config.cores = section.number("cores", 0, 1, most_cores);
   config.pool.zone = read_plain_name(section, "zone");
   config.pool.host = section.text("host", "");

@@ -28,10 +28,7 @@ inline void read_site(Section& section, Config& config) {
   site.witness = section.flag("witness", false);
   if (site.witness && site.priority != 0)
     section.fail(*section.find("priority"), "priority", "a witness never keeps the lead, so it has none");
-  if (site.witness) {
-    config.segment_bytes = 1U << 20U;
-    config.memory_bytes = 32U << 20U;
-  }
+  if (site.witness) config.segment_bytes = 1U << 20U;
   section.for_each_text("delays", [&](const toml::node& node, const std::string& text) {
     const std::size_t equals = std::min(text.find('='), text.size());
     std::uint64_t id = 0;
