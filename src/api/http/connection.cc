@@ -26,6 +26,20 @@ Hub::Hub(boost::asio::io_context& reactor, Handler& the_handler, Limits the_limi
       streams(std::make_unique<StreamPool>()) {}
 Hub::~Hub() = default;
 
+Handler& Hub::handler_of(const Exchange& exchange) const {
+  if (guest == nullptr || !exchange.target().starts_with(guest_path)) return *handler;
+  const std::string_view rest = exchange.path().substr(guest_path.size());
+  return rest.empty() || rest.front() == '/' ? *guest : *handler;
+}
+
+// A whole request line, since "GET /ui" alone is also a command of Redis.
+bool Hub::asks_guest(std::string_view first_bytes) const {
+  if (guest == nullptr) return false;
+  const std::string_view line = first_bytes.substr(0, first_bytes.find("\r\n"));
+  const bool known = line.starts_with("GET ") || line.starts_with("POST ");
+  return known && line.ends_with(" HTTP/1.1") && line.substr(line.find(' ') + 1).starts_with(guest_path);
+}
+
 void Hub::flush_soon(Connection& connection) {
   if (dirty_.empty()) {
     boost::asio::post(*io, [this, alive = std::weak_ptr<bool>(alive_)] {
@@ -68,7 +82,7 @@ void Connection::received(std::string_view data) {
   if (closed_ || failing_) return;
   hub_.handler->traffic.received += data.size();
   last_activity_ = hub_.now;
-  if (!session_ && hub_.speaker) session_ = hub_.speaker(*this);
+  if (!session_ && hub_.speaker && !hub_.asks_guest(data)) session_ = hub_.speaker(*this);
   if (session_) return feed(data);
   if (!early_.empty()) {
     early_.append(data);

@@ -40,6 +40,11 @@ struct Hub {
   std::size_t calls = 0;     // open streams of HTTP/2
   bool plain_too = false;    // beside TLS
   Strikes strikes;
+  Handler* guest = nullptr;     // it has one path, and all below that
+  std::string_view guest_path;  // a literal
+
+  [[nodiscard]] Handler& handler_of(const Exchange& exchange) const;
+  [[nodiscard]] bool asks_guest(std::string_view first_bytes) const;  // of a connection
 
   // Output of one turn of the reactor is collected: connections with something to say are flushed once, after
   // the handlers that are ready now.

@@ -199,7 +199,7 @@ class Http1Session final : public Session {
     exchange_ = std::make_unique<Http1Exchange>(*parser_, hub_, connection_);
     if (asks_for_websocket(parser_->get()) && hub_.handler->speaks_websocket(*exchange_)) return change();
     pipelined();
-    hub_.handler->handle(*exchange_);
+    hub_.handler_of(*exchange_).handle(*exchange_);
     const std::string body = std::exchange(parser_->get().body(), {});  // not kept while the answer lasts
     const ReceiverPtr receiver = exchange_->receiver();
     if (!receiver) return;

@@ -3,7 +3,8 @@
   // dom.ts
   function fill(element, attributes, children) {
     for (const [name, value] of Object.entries(attributes)) {
-      if (value === true) element.setAttribute(name, "");
+      if (name === "style") element.style.cssText = String(value ?? "");
+      else if (value === true) element.setAttribute(name, "");
       else if (value !== void 0 && value !== false) element.setAttribute(name, String(value));
     }
     element.append(...children.filter((child) => typeof child === "string" || child instanceof Node));
@@ -19,6 +20,19 @@
     const found = document.getElementById(id);
     if (!found) throw new Error(`the page has no #${id}`);
     return found;
+  }
+
+  // film.ts
+  function readFilm(text) {
+    return JSON.parse(text, (_name, value) => typeof value === "string" ? unwrapped(unwrapped(value)) : value);
+  }
+  function unwrapped(text) {
+    if (!/[\x80-\xff]/.test(text) || /[^\x00-\xff]/.test(text)) return text;
+    try {
+      return new TextDecoder("utf-8", { fatal: true }).decode(Uint8Array.from(text, (each) => each.charCodeAt(0)));
+    } catch {
+      return text;
+    }
   }
 
   // state_text.ts
@@ -44,8 +58,8 @@
   var mostParts = 2;
   var mostCards = 12;
   var Cards = class {
-    constructor(player2, chosen) {
-      this.player = player2;
+    constructor(player, chosen) {
+      this.player = player;
       this.chosen = chosen;
     }
     player;
@@ -135,9 +149,9 @@
     stems;
     // the most frequent first
     hue = /* @__PURE__ */ new Map();
-    constructor(run2) {
+    constructor(run) {
       const count = /* @__PURE__ */ new Map();
-      for (const { type } of run2.messages) count.set(stem(type), (count.get(stem(type)) ?? 0) + 1);
+      for (const { type } of run.messages) count.set(stem(type), (count.get(stem(type)) ?? 0) + 1);
       this.stems = [...count.keys()].sort((a, b) => count.get(b) - count.get(a));
       this.stems.forEach((name, i) => this.hue.set(name, i));
     }
@@ -163,13 +177,13 @@
   function answer(name, value) {
     return name.startsWith("commit") ? value === "yes" ? "commit" : "abort" : value;
   }
-  function isShown({ from, says }, hidden3) {
-    return from === void 0 || !hidden3.has(stem(says));
+  function isShown({ from, says }, hidden2) {
+    return from === void 0 || !hidden2.has(stem(says));
   }
   function hasFields({ says, client, kind }) {
     return client === void 0 && kind !== "failure" && /^(slot \d+: )?[A-Z]\w+ .*=/.test(says);
   }
-  function tell(happening, colours2) {
+  function tell(happening, colours) {
     const { from, node, kind, says, client } = happening;
     if (client !== void 0) return html("span", {}, html("b", {}, `client ${client} ${kind === "ask" ? "→" : "←"} n${node} `), says);
     if (from === void 0) return html("span", { class: kind }, node !== 0 && html("b", {}, `n${node} `), inShort(happening));
@@ -178,7 +192,7 @@
       "span",
       { class: kind },
       html("b", {}, `n${from} → n${node} `),
-      html("span", { class: "type", style: `--hue: ${colours2.of(type)}` }, type),
+      html("span", { class: "type", style: `--hue: ${colours.of(type)}` }, type),
       gist(says),
       kind === "lost" && html("em", {}, " lost")
     );
@@ -186,8 +200,8 @@
   function inShort(happening) {
     return hasFields(happening) ? typeOf(happening.says) + gist(happening.says) : happening.says;
   }
-  function tellWithFields(happening, colours2) {
-    const told = tell(happening, colours2);
+  function tellWithFields(happening, colours) {
+    const told = tell(happening, colours);
     return hasFields(happening) ? html("details", {}, html("summary", {}, told), html("code", {}, happening.says)) : html("p", {}, told);
   }
   function clock(ms) {
@@ -198,16 +212,16 @@
   var around = 25;
   var milestones = /* @__PURE__ */ new Set(["node", "leader", "fault", "phase", "failure"]);
   var List = class {
-    constructor(player2, colours2, hidden3, choose2) {
-      this.player = player2;
-      this.colours = colours2;
-      this.hidden = hidden3;
-      this.choose = choose2;
+    constructor(player, colours, hidden2, choose) {
+      this.player = player;
+      this.colours = colours;
+      this.hidden = hidden2;
+      this.choose = choose;
       const options = [
         ["all", "All events"],
         ["milestones", "Milestones"],
         ["clients", "Clients"],
-        ...[...player2.run.nodes.keys()].sort((a, b) => a - b).map((id) => [String(id), `Node n${id}`])
+        ...[...player.run.nodes.keys()].sort((a, b) => a - b).map((id) => [String(id), `Node n${id}`])
       ];
       for (const [value, text] of options) this.what.append(html("option", { value }, text));
       this.what.addEventListener("change", () => this.choose(Number(this.what.value) || 0));
@@ -240,11 +254,11 @@
       const present = this.present();
       if (present === this.shown) return;
       this.shown = present;
-      const first2 = Math.max(0, present - around);
-      const some = this.all.slice(first2, present + around);
+      const first = Math.max(0, present - around);
+      const some = this.all.slice(first, present + around);
       this.rows.replaceChildren(
         ...some.length === 0 ? [html("li", { class: "soft" }, "No event matches.")] : [],
-        ...some.map((each, i) => this.row(each, first2 + i === present))
+        ...some.map((each, i) => this.row(each, first + i === present))
       );
       const row = this.rows.querySelector(".present");
       this.rows.scrollTop = row ? row.offsetTop - this.rows.clientHeight / 3 : 0;
@@ -296,13 +310,13 @@
     return svg("svg", { viewBox: "0 0 16 16", "aria-hidden": "true" }, svg("path", { d: icons[name] }));
   }
   var Controls = class {
-    constructor(player2, hidden3) {
-      this.player = player2;
-      this.hidden = hidden3;
+    constructor(player, hidden2) {
+      this.player = player;
+      this.hidden = hidden2;
       const step = (by) => () => this.step(by);
-      const slower = () => player2.faster(-1);
-      const faster = () => player2.faster(1);
-      const toggle = () => player2.toggle();
+      const slower = () => player.faster(-1);
+      const faster = () => player.faster(1);
+      const toggle = () => player.toggle();
       this.play.addEventListener("click", toggle);
       this.element = html(
         "div",
@@ -325,8 +339,8 @@
         ArrowRight: step(1),
         "Shift+ArrowLeft": () => this.leap(-1),
         "Shift+ArrowRight": () => this.leap(1),
-        Home: () => player2.show(0),
-        End: () => player2.show(player2.run.times.length - 1),
+        Home: () => player.show(0),
+        End: () => player.show(player.run.times.length - 1),
         "-": slower,
         "+": faster
       };
@@ -357,36 +371,23 @@
     }
     // To the next moment that the list tells of. In a scenario each one counts.
     step(by) {
-      const { run: run2 } = this.player;
-      const told = (moment2) => run2.happeningsAt(moment2).some((each) => isShown(each, this.hidden));
+      const { run } = this.player;
+      const told = (moment2) => run.happeningsAt(moment2).some((each) => isShown(each, this.hidden));
       let moment = this.player.moment + by;
-      while (!run2.directed && moment > 0 && moment < run2.times.length - 1 && !told(moment)) moment += by;
+      while (!run.directed && moment > 0 && moment < run.times.length - 1 && !told(moment)) moment += by;
       this.player.show(moment);
     }
     leap(direction) {
-      const { run: run2, moment } = this.player;
-      const all = run2.happenings.filter((each) => milestones.has(each.kind)).map((each) => each.moment);
+      const { run, moment } = this.player;
+      const all = run.happenings.filter((each) => milestones.has(each.kind)).map((each) => each.moment);
       const there = direction === 1 ? all.find((each) => each > moment) : all.findLast((each) => each < moment);
-      this.player.show(there ?? (direction === 1 ? run2.times.length - 1 : 0));
+      this.player.show(there ?? (direction === 1 ? run.times.length - 1 : 0));
     }
   };
   function button(name, title, act) {
     const made = html("button", { type: "button", title, "aria-label": title }, icon(name));
     made.addEventListener("click", act);
     return made;
-  }
-
-  // film.ts
-  function readFilm(text) {
-    return JSON.parse(text, (_name, value) => typeof value === "string" ? unwrapped(unwrapped(value)) : value);
-  }
-  function unwrapped(text) {
-    if (!/[\x80-\xff]/.test(text) || /[^\x00-\xff]/.test(text)) return text;
-    try {
-      return new TextDecoder("utf-8", { fatal: true }).decode(Uint8Array.from(text, (each) => each.charCodeAt(0)));
-    } catch {
-      return text;
-    }
   }
 
   // legend.ts
@@ -397,17 +398,17 @@
     ["cut", "link cut"],
     ["liar", "liar"]
   ];
-  function legend(run2, colours2, hidden3, changed) {
-    const types = colours2.stems.map((name) => {
-      const box2 = html("input", { type: "checkbox", checked: !hidden3.has(name) });
+  function legend(run, colours, hidden2, changed) {
+    const types = colours.stems.map((name) => {
+      const box2 = html("input", { type: "checkbox", checked: !hidden2.has(name) });
       box2.addEventListener("change", () => {
-        if (box2.checked) hidden3.delete(name);
-        else hidden3.add(name);
+        if (box2.checked) hidden2.delete(name);
+        else hidden2.add(name);
         changed();
       });
-      return html("label", { style: `--hue: ${colours2.of(name)}` }, box2, name);
+      return html("label", { style: `--hue: ${colours.of(name)}` }, box2, name);
     });
-    const used = signs.filter(([name]) => name !== "liar" || run2.sortedNodes.some((node) => node.traitor));
+    const used = signs.filter(([name]) => name !== "liar" || run.sortedNodes.some((node) => node.traitor));
     return html(
       "div",
       { class: "legend" },
@@ -418,8 +419,8 @@
 
   // history.ts
   var History = class {
-    constructor(first2) {
-      this.first = first2;
+    constructor(first) {
+      this.first = first;
     }
     first;
     since = [];
@@ -476,18 +477,18 @@
   // blocks.ts
   var hidden = 50;
   var Blocks = class {
-    constructor(run2, act) {
-      this.run = run2;
-      for (const { node, moment, is } of run2.eventsOf(act, "block")) {
+    constructor(run, act) {
+      this.run = run;
+      for (const { node, moment, is } of run.eventsOf(act, "block")) {
         if (!this.all.has(is.id)) this.all.set(is.id, { ...is, made: moment, shown: Infinity, final: /* @__PURE__ */ new Map(), lane: 0, pays: "" });
         const block2 = this.all.get(is.id);
-        if (!run2.lies(node)) block2.shown = Math.min(block2.shown, moment);
+        if (!run.lies(node)) block2.shown = Math.min(block2.shown, moment);
       }
-      for (const { event, node, moment, is } of run2.eventsOf(act, "head", "final")) {
+      for (const { event, node, moment, is } of run.eventsOf(act, "head", "final")) {
         const block2 = this.all.get(is);
         if (block2) event === "head" ? this.follow(node, moment, block2) : this.finalise(node, moment, block2);
       }
-      for (const { is, moment } of run2.eventsOf(act, "slashed")) this.slashed.set(is, this.slashed.get(is) ?? moment);
+      for (const { is, moment } of run.eventsOf(act, "slashed")) this.slashed.set(is, this.slashed.get(is) ?? moment);
       this.findDoubleSpends();
       this.layOut();
     }
@@ -560,15 +561,15 @@
   // curve.ts
   var [left, top, bottom, high] = [38, 10, 34, 230];
   var Curve = class {
-    constructor(player2, subjects) {
-      this.player = player2;
+    constructor(player, subjects) {
+      this.player = player;
       this.subjects = subjects;
-      const { times } = player2.run;
-      const first2 = subjects[0];
-      this.opens = first2.from;
-      this.pace = player2.run.crowded ? (times[first2.until] - times[first2.from]) / 20 : void 0;
+      const { times } = player.run;
+      const first = subjects[0];
+      this.opens = first.from;
+      this.pace = player.run.crowded ? (times[first.until] - times[first.from]) / 20 : void 0;
       this.choice.append(html("option", {}, "The latest news"), ...subjects.map((each) => html("option", {}, each.name)));
-      this.choice.addEventListener("change", () => player2.seek(player2.time));
+      this.choice.addEventListener("change", () => player.seek(player.time));
       const head = html("div", { class: "head" }, html("h2", {}, "Who knows"), subjects.length > 1 && this.choice);
       this.element = html("div", {}, head, this.counts, this.drawing);
     }
@@ -591,22 +592,22 @@
       return tellings.filter((each) => each.moment <= moment && held.get(each.to).at(moment) === each.version).map((each) => [each.from, each.to]);
     }
     draw(width2) {
-      const { run: run2, time, moment } = this.player;
+      const { run, time, moment } = this.player;
       const subject = this.subject();
-      const from = run2.times[subject.from];
-      const step = roundStep((run2.times[subject.until] - from) / Math.max(2, Math.floor(width2 / 90)));
-      const span = (Math.floor((run2.times[subject.until] - from) / step) + 1) * step;
+      const from = run.times[subject.from];
+      const step = roundStep((run.times[subject.until] - from) / Math.max(2, Math.floor(width2 / 90)));
+      const span = (Math.floor((run.times[subject.until] - from) / step) + 1) * step;
       const x2 = (at) => left + Math.min(Math.max(at - from, 0), span) / span * (width2 - left - 16);
-      const y2 = (holders) => high - bottom - holders / run2.nodes.size * (high - bottom - top);
+      const y2 = (holders) => high - bottom - holders / run.nodes.size * (high - bottom - top);
       const line = (version, upto) => {
-        const steps = version.steps.filter((each) => run2.times[each.moment] <= upto);
+        const steps = version.steps.filter((each) => run.times[each.moment] <= upto);
         if (steps.length === 0) return "";
-        const way = steps.map((each) => `H${x2(run2.times[each.moment])} V${y2(each.holders)}`).join(" ");
-        return `M${x2(run2.times[steps[0].moment])},${y2(0)} ${way} H${x2(upto)}`;
+        const way = steps.map((each) => `H${x2(run.times[each.moment])} V${y2(each.holders)}`).join(" ");
+        return `M${x2(run.times[steps[0].moment])},${y2(0)} ${way} H${x2(upto)}`;
       };
       this.drawing.setAttribute("width", String(width2));
       this.drawing.replaceChildren(
-        ...[.../* @__PURE__ */ new Set([0, Math.round(run2.nodes.size / 2), run2.nodes.size])].flatMap((holders) => [
+        ...[.../* @__PURE__ */ new Set([0, Math.round(run.nodes.size / 2), run.nodes.size])].flatMap((holders) => [
           svg("line", { class: "border", x1: left, x2: x2(Infinity), y1: y2(holders), y2: y2(holders) }),
           svg("text", { class: "small end", x: left - 6, y: y2(holders) + 4 }, String(holders))
         ]),
@@ -623,7 +624,7 @@
       );
       this.counts.replaceChildren(
         ...subject.versions.map(
-          (version) => html("span", {}, html("i", { class: "pip", style: `--hue: ${version.colour}` }), `${version.says}: ${version.holders.at(moment)} of ${run2.nodes.size} nodes`)
+          (version) => html("span", {}, html("i", { class: "pip", style: `--hue: ${version.colour}` }), `${version.says}: ${version.holders.at(moment)} of ${run.nodes.size} nodes`)
         ),
         html("span", {}, html("i", { class: "told" }), "who told whom")
       );
@@ -643,13 +644,13 @@
 
   // timers.ts
   var Timers = class {
-    constructor(run2, act) {
-      this.run = run2;
-      for (const { node, moment, left: left3, whole } of run2.eventsOf(act, "countdown")) {
+    constructor(run, act) {
+      this.run = run;
+      for (const { node, moment, left: left3, whole } of run.eventsOf(act, "countdown")) {
         if (!this.told.has(node)) this.told.set(node, new History(void 0));
         this.told.get(node).set(moment, whole === 0 ? void 0 : { left: left3 / 1e6, whole: whole / 1e6 });
       }
-      const marks = run2.eventsOf(act, "timer", "start", "down").filter((each) => each.event !== "timer" || each.number <= 2);
+      const marks = run.eventsOf(act, "timer", "start", "down").filter((each) => each.event !== "timer" || each.number <= 2);
       for (const [node, own] of grouped(marks, (each) => each.node))
         this.marks.set(node, { times: own.map((each) => each.t / 1e6), fired: own.map((each) => each.event === "timer") });
     }
@@ -680,16 +681,16 @@
   // grid.ts
   var cell = 54;
   var Grid = class {
-    constructor(player2, act) {
-      this.player = player2;
-      const { run: run2 } = player2;
-      this.timers = new Timers(run2, act);
-      this.epochs = [...new Set(run2.eventsOf(act, "append").map((each) => each.epoch))].sort((a, b) => a - b);
-      this.longest = run2.eventsOf(act, "append").reduce((most, each) => Math.max(most, each.index), 0);
-      this.word = /\b(term|view)=/.exec(run2.eventsOf(act, "state")[0]?.says ?? "")?.[1] ?? "epoch";
+    constructor(player, act) {
+      this.player = player;
+      const { run } = player;
+      this.timers = new Timers(run, act);
+      this.epochs = [...new Set(run.eventsOf(act, "append").map((each) => each.epoch))].sort((a, b) => a - b);
+      this.longest = run.eventsOf(act, "append").reduce((most, each) => Math.max(most, each.index), 0);
+      this.word = /\b(term|view)=/.exec(run.eventsOf(act, "state")[0]?.says ?? "")?.[1] ?? "epoch";
       const signs2 = key(["entry applied", "committed and applied"], ["entry durable", "on disk"], ["entry writing", "not yet on disk"]);
       if (this.epochs.some((each) => each !== 0)) signs2.append(html("span", {}, `colour and small number: the ${this.word}`));
-      const timed = run2.eventsOf(act, "timer", "countdown").length > 0;
+      const timed = run.eventsOf(act, "timer", "countdown").length > 0;
       if (timed) signs2.append(html("span", {}, html("i", { class: "running" }), "next timer; a follower that heard its leader only sets it again"));
       this.element = html("div", { class: timed ? "logs timed" : "logs" }, this.table, signs2);
     }
@@ -704,19 +705,19 @@
     // the protocol's own for an epoch
     shown = "";
     draw(width2) {
-      const { run: run2, moment, time } = this.player;
+      const { run, moment, time } = this.player;
       if (this.shown !== `${moment} ${width2}`) this.fill(width2);
       this.shown = `${moment} ${width2}`;
       for (const [id, bar] of this.bars) {
-        const timer = run2.nodes.get(id).alive.at(moment) ? this.timers.at(id, moment, time) : void 0;
+        const timer = run.nodes.get(id).alive.at(moment) ? this.timers.at(id, moment, time) : void 0;
         bar.style.setProperty("--left", `${timer ? Math.min(100, 100 * timer.left / timer.whole) : 0}%`);
         bar.textContent = !timer ? "" : timer.left === 0 ? "due" : `${Math.ceil(timer.left)} ms`;
         bar.classList.toggle("ended", timer?.left === 0);
       }
     }
     fill(width2) {
-      const { run: run2, moment } = this.player;
-      const nodes = run2.sortedNodes;
+      const { run, moment } = this.player;
+      const nodes = run.sortedNodes;
       const columns = Math.max(3, Math.min(Math.floor((width2 - (width2 < 560 ? 110 : 290)) / cell), 10, Math.max(this.longest, 6)));
       const last = Math.max(columns, ...nodes.map((node) => node.log.span(moment).last));
       const indexes = Array.from({ length: columns }, (_, i) => last - columns + 1 + i);
@@ -728,11 +729,11 @@
     row(node, indexes, moment) {
       const bar = html("span", { class: "timer" });
       this.bars.set(node.id, bar);
-      const { first: first2, last } = node.log.span(moment);
+      const { first, last } = node.log.span(moment);
       const cells = indexes.map((index, i) => {
         const line = node.log.line(moment, index);
         if (line) return this.entry(line);
-        if (index < first2) return html("td", { class: "gone" }, "snapshot");
+        if (index < first) return html("td", { class: "gone" }, this.player.run.live ? "earlier" : "snapshot");
         return html("td", { class: "empty" }, i === 0 && index > 1 && last < index && `ends at ${last}`);
       });
       const who = html("div", {}, html("b", {}, `n${node.id}`), html("span", { class: "role" }, this.standing(node, moment)), bar);
@@ -764,10 +765,10 @@
 
   // news.ts
   var written = 3;
-  function subjectsOf(run2, act) {
-    const all = [...grouped(run2.eventsOf(act, "knows"), (each) => each.is.subject)];
+  function subjectsOf(run, act) {
+    const all = [...grouped(run.eventsOf(act, "knows"), (each) => each.is.subject)];
     const eventful = all.map(([name, told]) => [name, told.slice(told.findIndex((each) => !/^n\d+ is alive$/.test(each.is.says)) >>> 0)]).filter(([, told]) => told.length > 0);
-    const arrivals = grouped(run2.happenings.filter((each) => each.kind === "message"), (each) => each.node);
+    const arrivals = grouped(run.happenings.filter((each) => each.kind === "message"), (each) => each.node);
     const subjects = (eventful.length > 0 ? eventful : all).map(([name, told]) => {
       const subject = { name, versions: [], held: /* @__PURE__ */ new Map(), tellings: [], from: told[0].moment, until: told.at(-1).moment };
       const places = /* @__PURE__ */ new Map();
@@ -777,7 +778,7 @@
         const version = places.get(String(is.version));
         if (!learn(subject, node, version, moment)) continue;
         const teller = arrivals.get(node)?.findLast((each) => each.moment <= moment && subject.held.get(each.from)?.at(each.moment) === version);
-        if (teller && run2.times[moment] - run2.times[teller.moment] <= written) subject.tellings.push({ moment, from: teller.from, to: node, version });
+        if (teller && run.times[moment] - run.times[teller.moment] <= written) subject.tellings.push({ moment, from: teller.from, to: node, version });
       }
       return subject;
     });
@@ -800,20 +801,20 @@
   }
 
   // rounds.ts
-  function quorumOf(run2, moment) {
-    const voters = run2.voters.at(moment).length || run2.nodes.size;
+  function quorumOf(run, moment) {
+    const voters = run.voters.at(moment).length || run.nodes.size;
     return voters - Math.floor((voters - 1) / 3);
   }
-  function roundsOf(run2, act) {
-    const [from, until] = [run2.times[act.from] ?? 0, run2.times[act.until] ?? Infinity];
-    const reader = new Reader(run2, run2.messages.filter((each) => each.claim && each.sent >= from && each.sent < until));
+  function roundsOf(run, act) {
+    const [from, until] = [run.times[act.from] ?? 0, run.times[act.until] ?? Infinity];
+    const reader = new Reader(run, run.messages.filter((each) => each.claim && each.sent >= from && each.sent < until));
     const taken = /* @__PURE__ */ new Set();
     const rounds = reader.outlines().map((outline) => {
       const firsts = /* @__PURE__ */ new Map();
       for (const { messages, tally } of outline.phases) {
         for (const each of messages) {
           const name = `${each.type} ${each.claim.view} ${each.claim.slot} ${each.from} ${each.to}`;
-          if (!firsts.has(name) && (tally ? !run2.lies(each.from) : each.from === messages[0].from)) firsts.set(name, each);
+          if (!firsts.has(name) && (tally ? !run.lies(each.from) : each.from === messages[0].from)) firsts.set(name, each);
         }
       }
       const marks = [...firsts].filter(([name]) => !taken.has(name)).map(([, each]) => each.sent);
@@ -823,8 +824,8 @@
     return rounds.filter((round) => round.marks.length > 0).sort((a, b) => a.marks[0] - b.marks[0]);
   }
   var Reader = class {
-    constructor(run2, all) {
-      this.run = run2;
+    constructor(run, all) {
+      this.run = run;
       this.all = all;
       this.groups = grouped(all, (each) => `${each.type} ${each.claim.view} ${each.claim.slot ?? 0}`);
     }
@@ -837,7 +838,7 @@
       const filled = this.typed("Proposal").filter((each) => each.claim.requests);
       const blocks = [...new Set(filled.map((each) => each.claim.view))].sort((a, b) => a - b);
       return [
-        ...[...slots.values()].map(([first2]) => this.slot(first2.claim.view, first2.claim.slot ?? 0)),
+        ...[...slots.values()].map(([first]) => this.slot(first.claim.view, first.claim.slot ?? 0)),
         ...changes.map((view) => this.viewChange(view)),
         ...(slots.size === 0 && changes.length === 0 ? this.views("NewView") : []).map((view) => this.newLeader(view)),
         ...blocks.map((view) => this.block(view))
@@ -944,8 +945,8 @@
   function hasSent(messages, node, time) {
     return messages.some((each) => each.from === node && each.sent <= time);
   }
-  function honestValue(run2, messages) {
-    const honest = messages.filter((each) => !run2.lies(each.from));
+  function honestValue(run, messages) {
+    const honest = messages.filter((each) => !run.lies(each.from));
     const groups = [...grouped(honest.length > 0 ? honest : messages, (each) => each.claim.value)];
     return groups.sort((a, b) => b[1].length - a[1].length)[0]?.[0];
   }
@@ -954,17 +955,17 @@
   var top2 = 52;
   var left2 = 46;
   var Phases = class {
-    constructor(player2, rounds) {
-      this.player = player2;
+    constructor(player, rounds) {
+      this.player = player;
       this.rounds = rounds;
-      const { run: run2 } = player2;
+      const { run } = player;
       this.marks = rounds.flatMap((each, round) => each.marks.map((time) => ({ time, round }))).sort((a, b) => a.time - b.time);
       this.times = this.marks.map((each) => each.time);
-      this.opens = run2.momentAt(this.times[0]);
-      const apart2 = run2.nodes.size > 4 ? 32 : 42;
-      run2.sortedNodes.forEach((node, i) => this.lanes.set(node.id, top2 + i * apart2));
+      this.opens = run.momentAt(this.times[0]);
+      const apart2 = run.nodes.size > 4 ? 32 : 42;
+      run.sortedNodes.forEach((node, i) => this.lanes.set(node.id, top2 + i * apart2));
       const signs2 = key(["pip", "a vote that the node has"], ["pip open", "missing for a quorum"], ["tick", "quorum accepted"]);
-      if (run2.sortedNodes.some((node) => node.traitor))
+      if (run.sortedNodes.some((node) => node.traitor))
         signs2.append(...key(["pip liar", "from the liar"], ["false", "another value than the others got"]).children);
       const head = html("div", { class: "head" }, this.title, this.turn("Previous round", -1), this.turn("Next round", 1));
       this.element = html("div", {}, head, html("div", { class: "wide" }, this.drawing), signs2);
@@ -982,12 +983,12 @@
     // by a button, until the time moves
     shown = "";
     draw(width2) {
-      const { run: run2, time, moment } = this.player;
+      const { run, time, moment } = this.player;
       const round = this.rounds[this.present()];
       if (this.shown === `${time} ${width2} ${round.title}`) return;
       this.shown = `${time} ${width2} ${round.title}`;
-      const quorum = quorumOf(run2, moment);
-      this.title.replaceChildren(round.title, html("span", { class: "role" }, `a quorum is ${quorum} of ${run2.voters.at(moment).length || run2.nodes.size}`));
+      const quorum = quorumOf(run, moment);
+      this.title.replaceChildren(round.title, html("span", { class: "role" }, `a quorum is ${quorum} of ${run.voters.at(moment).length || run.nodes.size}`));
       const room = Math.max(quorum * 9 + 18, 44);
       const tallies = round.phases.filter((phase) => phase.tally).length * room;
       const flight = Math.max((width2 - left2 - tallies) / round.phases.length, 62);
@@ -1031,8 +1032,8 @@
       );
     }
     column(phase, x2, flight, room, high3) {
-      const { run: run2, time } = this.player;
-      const usual = honestValue(run2, phase.messages);
+      const { run, time } = this.player;
+      const usual = honestValue(run, phase.messages);
       const sent = phase.messages.filter((each) => each.sent <= time && each.from !== each.to && this.lanes.has(each.to));
       const middle2 = x2 + (flight + room) / 2;
       const column = svg(
@@ -1063,11 +1064,11 @@
       );
     }
     tally(id, { voters, accepted }, x2, y2, room) {
-      const { run: run2, moment } = this.player;
-      const quorum = quorumOf(run2, moment);
+      const { run, moment } = this.player;
+      const quorum = quorumOf(run, moment);
       const pips = Array.from({ length: quorum }, (_, i) => {
         const voter = voters[i];
-        return svg("circle", { class: `pip${voter === void 0 ? " open" : run2.lies(voter) ? " liar" : ""}`, cx: 8 + i * 9, cy: 0, r: 3.2 });
+        return svg("circle", { class: `pip${voter === void 0 ? " open" : run.lies(voter) ? " liar" : ""}`, cx: 8 + i * 9, cy: 0, r: 3.2 });
       });
       return svg(
         "g",
@@ -1083,13 +1084,13 @@
   // tree.ts
   var [apart, wide, high2, top3, lane] = [54, 38, 26, 58, 72];
   var Tree = class {
-    constructor(player2, blocks) {
-      this.player = player2;
+    constructor(player, blocks) {
+      this.player = player;
       this.blocks = blocks;
-      this.pace = player2.run.end / 60;
+      this.pace = player.run.end / 60;
       this.opens = blocks.all.values().next().value?.made ?? 0;
       const signs2 = key(["box", "block, with its producer"], ["box final", "final"], ["box stale", "on no honest chain"]);
-      if (player2.run.sortedNodes.some((node) => node.traitor))
+      if (player.run.sortedNodes.some((node) => node.traitor))
         signs2.append(...key(["box liar", "by an attacker"], ["box liar secret", "secret"], ["box undone", "was final, and is undone"]).children);
       signs2.append(html("span", {}, "below a block: the nodes whose chain ends there"));
       this.element = html("div", {}, this.title, this.window, signs2, this.chosen);
@@ -1105,13 +1106,13 @@
     chosen = html("p", { class: "soft chosen" }, "Click a block to see what it holds.");
     shown = "";
     draw(width2) {
-      const { run: run2, moment } = this.player;
+      const { run, moment } = this.player;
       const there = [...this.blocks.all.values()].filter((block2) => block2.made <= moment);
       const chains = this.blocks.chains(moment);
       const looks = there.map((block2) => this.looks(block2, chains));
       const heads = grouped([...this.blocks.heads.keys()].sort((a, b) => a - b), (node) => this.blocks.heads.get(node).at(moment));
       const final = Math.max(0, ...[...this.blocks.finalHeight.values()].map((each) => each.at(moment)));
-      const attackers = run2.sortedNodes.filter((node) => node.traitor).map(({ id }) => `n${id}${(this.blocks.slashed.get(id) ?? Infinity) <= moment ? " (slashed)" : ""}`);
+      const attackers = run.sortedNodes.filter((node) => node.traitor).map(({ id }) => `n${id}${(this.blocks.slashed.get(id) ?? Infinity) <= moment ? " (slashed)" : ""}`);
       const all = [width2, looks, final, attackers, [...heads].map(([block2, nodes]) => [block2?.id, nodes])].join(" ");
       if (all === this.shown) return;
       this.shown = all;
@@ -1136,8 +1137,8 @@
       this.window.scrollLeft = undone ? x(undone.height - 1) - apart : this.window.scrollWidth;
     }
     looks(block2, chains) {
-      const { run: run2, moment } = this.player;
-      const by = run2.lies(block2.producer) ? " liar" : "";
+      const { run, moment } = this.player;
+      const by = run.lies(block2.producer) ? " liar" : "";
       if (block2.shown > moment && this.blocks.keptSecret(block2)) return `secret${by}`;
       const finalAt = [...block2.final].filter(([, since]) => since <= moment).map(([node]) => node);
       if (finalAt.some((node) => !chains.get(node)?.has(block2))) return `undone${by}`;
@@ -1153,7 +1154,7 @@
       const payments = block2.payments.map(([coin, to]) => `${coin} → ${to}`).join(", ") || "no payment";
       const says = `Block ${block2.id} at height ${block2.height}, by n${block2.producer}: ${payments}`;
       const rows = ends.length > 6 ? [`${ends.length} nodes`] : [ends.slice(0, 3), ends.slice(3)].map((some) => some.map((node) => `n${node}`).join(" "));
-      const drawn2 = svg(
+      const drawn = svg(
         "g",
         { class: `block ${looks}`, transform: `translate(${x(block2.height)} ${y(block2.lane)})` },
         svg("title", {}, says),
@@ -1162,8 +1163,8 @@
         block2.pays !== "" && svg("text", { class: "small pays", y: -high2 / 2 - 4 }, `$ ${block2.pays}`),
         ...rows.map((row, i) => svg("text", { class: "small ends", y: high2 / 2 + 12 + i * 11 }, row))
       );
-      drawn2.addEventListener("click", () => this.chosen.textContent = says);
-      return drawn2;
+      drawn.addEventListener("click", () => this.chosen.textContent = says);
+      return drawn;
     }
   };
   function x(height2) {
@@ -1177,26 +1178,26 @@
   }
 
   // pictures.ts
-  function picturesOf(player2, act) {
-    const { run: run2 } = player2;
-    if (run2.eventsOf(act, "block").length > 0) return [new Tree(player2, new Blocks(run2, act))];
-    const subjects = subjectsOf(run2, act);
-    if (subjects.length > 0) return [new Curve(player2, subjects)];
-    const rounds = roundsOf(run2, act);
-    if (rounds.length > 0) return [new Phases(player2, rounds), new Grid(player2, act)];
-    const hasLog = run2.eventsOf(act, "state").some((each) => /\b(log|slots)=\(|, history |^decided=/.test(each.says));
-    return hasLog ? [new Grid(player2, act)] : [];
+  function picturesOf(player, act) {
+    const { run } = player;
+    if (run.eventsOf(act, "block").length > 0) return [new Tree(player, new Blocks(run, act))];
+    const subjects = subjectsOf(run, act);
+    if (subjects.length > 0) return [new Curve(player, subjects)];
+    const rounds = roundsOf(run, act);
+    if (rounds.length > 0) return [new Phases(player, rounds), new Grid(player, act)];
+    const hasLog = run.eventsOf(act, "state").some((each) => /\b(log|slots)=\(|, history |^decided=/.test(each.says));
+    return hasLog ? [new Grid(player, act)] : [];
   }
 
   // player.ts
   var paces = [0.2, 0.5, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1e3];
   var boring = 0.35;
   var Player = class {
-    constructor(run2) {
-      this.run = run2;
+    constructor(run) {
+      this.run = run;
       this.moment = 0;
-      this.time = run2.times[0] ?? 0;
-      this.pace = paces.indexOf(usualPace(run2));
+      this.time = run.times[0] ?? 0;
+      this.pace = paces.indexOf(usualPace(run));
     }
     run;
     time;
@@ -1260,8 +1261,8 @@
       for (const watcher of this.watchers) watcher();
     }
   };
-  function usualPace(run2) {
-    const flights = run2.messages.filter((message) => !message.lost).map((message) => message.arrives - message.sent);
+  function usualPace(run) {
+    const flights = run.messages.filter((message) => !message.lost).map((message) => message.arrives - message.sent);
     flights.sort((a, b) => a - b);
     const usual = flights[flights.length >> 1] ?? 1;
     return paces.find((pace) => pace >= usual) ?? paces[paces.length - 1];
@@ -1272,12 +1273,12 @@
   var middle = size / 2;
   var golden = Math.PI * (3 - Math.sqrt(5));
   var Ring = class {
-    constructor(player2, colours2, hidden3, choose2) {
-      this.player = player2;
-      this.colours = colours2;
-      this.hidden = hidden3;
-      const ids = [...player2.run.nodes.keys()].sort((a, b) => a - b);
-      const { crowded } = player2.run;
+    constructor(player, colours, hidden2, choose) {
+      this.player = player;
+      this.colours = colours;
+      this.hidden = hidden2;
+      const ids = [...player.run.nodes.keys()].sort((a, b) => a - b);
+      const { crowded } = player.run;
       this.radius = crowded ? Math.min(16, 115 / Math.sqrt(ids.length)) : Math.min(38, 420 / Math.max(ids.length, 1));
       const around2 = middle - this.radius - 12;
       const nodes = svg("g");
@@ -1287,7 +1288,7 @@
         const spot = { x: middle + far * Math.cos(angle), y: middle + far * Math.sin(angle) };
         this.spots.set(id, spot);
         const body = this.body(id, spot);
-        body.addEventListener("click", () => choose2(id));
+        body.addEventListener("click", () => choose(id));
         this.bodies.set(id, body);
         nodes.append(body);
       });
@@ -1332,11 +1333,11 @@
     }
     // What holds until the next moment.
     settle(moment) {
-      const run2 = this.player.run;
-      const happening = run2.happeningsAt(moment).filter((each) => isShown(each, this.hidden));
+      const run = this.player.run;
+      const happening = run.happeningsAt(moment).filter((each) => isShown(each, this.hidden));
       const busy = new Set(happening.map((each) => each.node));
       for (const [id, body] of this.bodies) {
-        const node = run2.nodes.get(id);
+        const node = run.nodes.get(id);
         const alive = node.alive.at(moment);
         const leads = node.leads(moment);
         const colour = this.dye?.colour(id, moment);
@@ -1345,7 +1346,7 @@
         body.querySelector("title").textContent = `n${id}: ${alive ? node.state.at(moment) || "up" : `down (${node.whyDown.at(moment) || "not there yet"})`}`;
         body.querySelector(".epoch").textContent = this.radius <= 20 ? "" : !alive ? "down" : node.traitor ? "liar" : leads ? "leads" : "";
       }
-      const cut = run2.crowded ? [] : run2.cut.at(moment);
+      const cut = run.crowded ? [] : run.cut.at(moment);
       this.links.replaceChildren(
         ...(this.dye?.paths(moment) ?? []).map(([from, to]) => this.line(from, to, { class: "telling" })),
         ...cut.map(([from, to]) => this.line(from, to, { class: "cut" }))
@@ -1466,9 +1467,9 @@
       this.durable.set(moment, Math.min(upto, this.last.latest()));
     }
     // With what its disk held.
-    restart(moment, first2, last) {
+    restart(moment, first, last) {
       this.writing.clear();
-      this.first.set(moment, Math.max(first2, 1));
+      this.first.set(moment, Math.max(first, 1));
       this.last.set(moment, last);
       this.durable.set(moment, last);
     }
@@ -1529,6 +1530,8 @@
     failure;
     unmet = false;
     // the failure is an expectation of a scenario
+    live = false;
+    // a recording, which begins in the midst of the logs
     directed = false;
     // step by step, by a scenario
     events = [];
@@ -1590,6 +1593,7 @@
         case "run":
           this.title = event.title;
           this.repeat = event.repeat;
+          this.live = event.live ?? false;
           return;
         case "send":
           return this.send(moment, event);
@@ -1735,15 +1739,15 @@
   var height = 40;
   var lanes = 3;
   var Timeline = class {
-    constructor(player2) {
-      this.player = player2;
-      const { run: run2 } = player2;
-      this.handle = html("input", { type: "range", min: 0, max: Math.max(run2.end, 1e-3), step: "any", "aria-label": "Time" });
+    constructor(player) {
+      this.player = player;
+      const { run } = player;
+      this.handle = html("input", { type: "range", min: 0, max: Math.max(run.end, 1e-3), step: "any", "aria-label": "Time" });
       this.handle.addEventListener("input", () => {
-        player2.playing = false;
-        player2.seek(Number(this.handle.value));
+        player.playing = false;
+        player.seek(Number(this.handle.value));
       });
-      this.element = html("div", { class: "timeline" }, picture(run2), this.handle);
+      this.element = html("div", { class: "timeline" }, picture(run), this.handle);
     }
     player;
     element;
@@ -1753,26 +1757,26 @@
       this.handle.setAttribute("aria-valuetext", clock(this.player.time));
     }
   };
-  function picture(run2) {
-    const x2 = (time) => run2.end === 0 ? 0 : time / run2.end * width;
+  function picture(run) {
+    const x2 = (time) => run.end === 0 ? 0 : time / run.end * width;
     const drawing = svg("svg", { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: "none", "aria-hidden": "true" });
-    drawing.append(svg("path", { class: "traffic", d: traffic(run2) }));
-    run2.faults.forEach((fault, i) => {
+    drawing.append(svg("path", { class: "traffic", d: traffic(run) }));
+    run.faults.forEach((fault, i) => {
       const wide2 = Math.max(x2(fault.until) - x2(fault.from), 2);
       drawing.append(svg("rect", { class: "fault", x: x2(fault.from), width: wide2, y: 1 + i % lanes * 4, height: 3 }));
     });
-    for (const each of run2.happenings) {
+    for (const each of run.happenings) {
       if (!milestones.has(each.kind) || each.kind === "fault") continue;
-      const at = x2(run2.times[each.moment] ?? 0);
+      const at = x2(run.times[each.moment] ?? 0);
       drawing.append(svg("line", { class: each.kind, x1: at, x2: at, y1: each.kind === "failure" ? 0 : 16, y2: height }));
     }
     return drawing;
   }
-  function traffic(run2) {
+  function traffic(run) {
     const columns = 250;
     const count = new Array(columns).fill(0);
-    for (const message of run2.messages) {
-      const column = Math.min(columns - 1, Math.floor(message.sent / (run2.end || 1) * columns));
+    for (const message of run.messages) {
+      const column = Math.min(columns - 1, Math.floor(message.sent / (run.end || 1) * columns));
       count[column]++;
     }
     const most = Math.max(...count, 1);
@@ -1780,71 +1784,77 @@
     return `M0,${height} L${points.join(" L")} L${width},${height} Z`;
   }
 
-  // main.ts
-  var run = new Run(readFilm(place("film").textContent ?? "[]"));
-  var player = new Player(run);
-  var colours = new Colours(run);
-  var hidden2 = /* @__PURE__ */ new Set(["Status", "Hello", "Receipt"]);
-  var acts = run.acts.map((act) => ({ ...act, pictures: picturesOf(player, act) }));
-  var choose = (node) => {
-    list.node = list.node === node ? 0 : node;
-    list.redraw();
-    cards.redraw();
-  };
-  var list = new List(player, colours, hidden2, () => {
-    list.redraw();
-    cards.redraw();
-  });
-  var cards = new Cards(player, () => list.node);
-  var ring = new Ring(player, colours, hidden2, choose);
-  var timeline = new Timeline(player);
-  var controls = new Controls(player, hidden2);
-  document.title = run.title;
-  document.body.classList.toggle("crowded", run.crowded);
-  document.body.classList.toggle("directed", run.directed);
-  place("title").textContent = run.title;
-  place("repeat").textContent = run.repeat;
-  place("ring").append(ring.element);
-  place("legend").append(
-    legend(run, colours, hidden2, () => {
-      ring.redraw();
+  // show.ts
+  function show(film) {
+    const run = new Run(film);
+    const player = new Player(run);
+    const colours = new Colours(run);
+    const hidden2 = /* @__PURE__ */ new Set(["Status", "Hello", "Receipt"]);
+    const acts = run.acts.map((act) => ({ ...act, pictures: picturesOf(player, act) }));
+    const choose = (node) => {
+      list.node = list.node === node ? 0 : node;
       list.redraw();
-    })
-  );
-  place("cards").append(cards.element);
-  place("list").append(list.element);
-  place("bar").append(timeline.element, controls.element);
-  if (run.failure) {
-    const { moment, says } = run.failure;
-    const there = html("button", { type: "button" }, "Show it");
-    there.addEventListener("click", () => player.show(moment));
-    place("failure").replaceChildren(html("b", {}, run.unmet ? "The run ends at " : "Violated: "), says, " ", there);
+      cards.redraw();
+    };
+    const list = new List(player, colours, hidden2, () => {
+      list.redraw();
+      cards.redraw();
+    });
+    const cards = new Cards(player, () => list.node);
+    const ring = new Ring(player, colours, hidden2, choose);
+    const timeline = new Timeline(player);
+    const controls = new Controls(player, hidden2);
+    document.title = run.title;
+    document.body.classList.toggle("crowded", run.crowded);
+    document.body.classList.toggle("directed", run.directed);
+    place("title").textContent = run.title;
+    place("repeat").textContent = run.repeat;
+    place("ring").append(ring.element);
+    place("legend").append(
+      legend(run, colours, hidden2, () => {
+        ring.redraw();
+        list.redraw();
+      })
+    );
+    place("cards").append(cards.element);
+    place("list").append(list.element);
+    place("bar").append(timeline.element, controls.element);
+    if (run.failure) {
+      const { moment, says } = run.failure;
+      const there = html("button", { type: "button" }, "Show it");
+      there.addEventListener("click", () => player.show(moment));
+      place("failure").replaceChildren(html("b", {}, run.unmet ? "The run ends at " : "Violated: "), says, " ", there);
+    }
+    let staged;
+    function drawPictures() {
+      const act = acts.findLast((each) => each.from <= player.moment) ?? acts[0];
+      if (act !== staged) place("picture").replaceChildren(...act.pictures.map((each) => each.element));
+      staged = act;
+      for (const picture2 of act.pictures) picture2.draw(picture2.element.clientWidth);
+      ring.draw(act.pictures[0]?.dye);
+    }
+    let drawn = -1;
+    player.watch(() => {
+      drawPictures();
+      cards.draw();
+      list.draw();
+      timeline.draw();
+      controls.draw();
+      if (drawn === player.moment) return;
+      drawn = player.moment;
+      place("chapter").textContent = run.chapter.at(drawn);
+      const now = run.happeningsAt(drawn).filter((each) => isShown(each, hidden2) && each.says !== run.chapter.at(drawn));
+      place("now").replaceChildren(...now.map((each) => tellWithFields(each, colours)));
+    });
+    addEventListener("resize", drawPictures);
+    if (acts.every((act) => act.pictures.length === 0)) cards.openAll();
+    const first = acts[0].pictures[0];
+    if (first?.pace) player.goAt(first.pace);
+    const started = run.eventsOf(acts[0], "start")[0]?.moment ?? 0;
+    const news = run.live ? run.eventsOf(acts[0], "leader", "append").find((each) => each.moment > 0)?.moment ?? 0 : void 0;
+    player.show(news ?? run.failure?.moment ?? (run.directed ? void 0 : first?.opens) ?? started);
   }
-  var staged;
-  function drawPictures() {
-    const act = acts.findLast((each) => each.from <= player.moment) ?? acts[0];
-    if (act !== staged) place("picture").replaceChildren(...act.pictures.map((each) => each.element));
-    staged = act;
-    for (const picture2 of act.pictures) picture2.draw(picture2.element.clientWidth);
-    ring.draw(act.pictures[0]?.dye);
-  }
-  var drawn = -1;
-  player.watch(() => {
-    drawPictures();
-    cards.draw();
-    list.draw();
-    timeline.draw();
-    controls.draw();
-    if (drawn === player.moment) return;
-    drawn = player.moment;
-    place("chapter").textContent = run.chapter.at(drawn);
-    const now = run.happeningsAt(drawn).filter((each) => isShown(each, hidden2) && each.says !== run.chapter.at(drawn));
-    place("now").replaceChildren(...now.map((each) => tellWithFields(each, colours)));
-  });
-  addEventListener("resize", drawPictures);
-  if (acts.every((act) => act.pictures.length === 0)) cards.openAll();
-  var first = acts[0].pictures[0];
-  if (first?.pace) player.goAt(first.pace);
-  var started = run.eventsOf(acts[0], "start")[0]?.moment ?? 0;
-  player.show(run.failure?.moment ?? (run.directed ? void 0 : first?.opens) ?? started);
+
+  // main.ts
+  show(readFilm(place("film").textContent ?? "[]"));
 })();

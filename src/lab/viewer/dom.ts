@@ -1,9 +1,10 @@
-type Child = Node | string | null | undefined | false;
-type Attributes = Record<string, string | number | boolean | undefined>;
+export type Child = Node | string | null | undefined | false;
+export type Attributes = Record<string, string | number | boolean | undefined>;
 
-function fill<E extends Element>(element: E, attributes: Attributes, children: Child[]): E {
+function fill<E extends HTMLElement | SVGElement>(element: E, attributes: Attributes, children: Child[]): E {
   for (const [name, value] of Object.entries(attributes)) {
-    if (value === true) element.setAttribute(name, '');
+    if (name === 'style') element.style.cssText = String(value ?? ''); // a content policy forbids the attribute
+    else if (value === true) element.setAttribute(name, '');
     else if (value !== undefined && value !== false) element.setAttribute(name, String(value));
   }
   element.append(...children.filter((child): child is Node | string => typeof child === 'string' || child instanceof Node));

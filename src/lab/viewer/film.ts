@@ -28,7 +28,7 @@ export interface BlockFact {
 
 export type FilmEvent = At &
   (
-    | { event: 'run'; title: string; repeat: string }
+    | { event: 'run'; title: string; repeat: string; live?: boolean } // live: of a real cluster
     | { event: 'send'; node: number; to: number; arrives: number[]; says: string; claim?: Claim | null }
     | { event: 'deliver'; node: number; from: number; says: string }
     | { event: 'state'; node: number; says: string; applied: number }

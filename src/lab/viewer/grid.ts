@@ -66,7 +66,7 @@ export class Grid implements Picture {
     const cells = indexes.map((index, i) => {
       const line = node.log.line(moment, index);
       if (line) return this.entry(line);
-      if (index < first) return html('td', { class: 'gone' }, 'snapshot');
+      if (index < first) return html('td', { class: 'gone' }, this.player.run.live ? 'earlier' : 'snapshot');
       return html('td', { class: 'empty' }, i === 0 && index > 1 && last < index && `ends at ${last}`);
     });
     const who = html('div', {}, html('b', {}, `n${node.id}`), html('span', { class: 'role' }, this.standing(node, moment)), bar);

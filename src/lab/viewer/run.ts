@@ -41,6 +41,7 @@ export class Run {
   readonly sortedNodes: readonly NodeStory[];
   failure: Happening | undefined;
   unmet = false; // the failure is an expectation of a scenario
+  live = false; // a recording, which begins in the midst of the logs
   directed = false; // step by step, by a scenario
   private readonly events: (FilmEvent & { moment: number })[] = [];
 
@@ -112,6 +113,7 @@ export class Run {
       case 'run':
         this.title = event.title;
         this.repeat = event.repeat;
+        this.live = event.live ?? false;
         return;
       case 'send':
         return this.send(moment, event);
