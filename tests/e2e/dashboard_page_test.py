@@ -11,6 +11,7 @@ from typing import Any
 import browser
 from cluster import Cluster, Gateway, run, wait_for
 from dashboard import HOSTILE, Dashboard, alone, do, encoded
+from pool import Pool
 
 TEMPORARY = tempfile.mkdtemp(prefix='quorate-e2e-')
 TAB, ENTER, LEFT, RIGHT, DOWN = '\ue004', '\ue007', '\ue012', '\ue014', '\ue015'
@@ -18,7 +19,7 @@ SPELT = HOSTILE.replace('\x1b', '\\x1b').replace('\u202e', '\\u202e')
 FRAME = "document.querySelector('iframe')?.contentDocument"
 
 # Makes a hundred nodes of the real node's answer, with WORDS in all that another node may tell. One more process for
-# each would take minutes; the diagnosis of a hundred reports is tested in src/dashboard.
+# each takes minutes: `dashboard_page_test.py processes` does that.
 CROWD = '''
 const real = fetch;
 window.fetch = async (url, how) => {
@@ -167,11 +168,32 @@ def a_hundred_nodes(page: Page) -> None:
             page.visit('about:blank')
 
 
+def a_hundred_processes(page: Page) -> None:
+    """It takes minutes, so it runs only when it is named. The page comes through the relay of a node without a replica."""
+    with Pool(os.path.join(TEMPORARY, 'pool')) as pool:
+        token = pool.do('node', 'token').strip()
+        for number in range(4, 101):
+            node = pool.newcomer(f'n{number}', '--token', token, '--cores', '1', '--zone', 'abc'[number % 3])
+            pool.nodes[node.name] = node.start()
+            wait_for(node.name, lambda: 'clients come in' in node.log(), 120)
+        wait_for('all nodes', lambda: [each['reach'] for each in Dashboard(f'127.0.0.1:{pool.port}')('overview')['nodes']]
+                 == 100 * ['answers'], 300, 2)
+        pool['n42'].kill()
+        page.visit(f'http://{pool["n100"].host}:{pool.port}/ui/')
+        page.says('n42 is down', '.verdict')
+        page.says('n42 is out of reach', '.events')
+        assert page.run("return document.querySelectorAll('.map .node').length") == 100
+        page.run("document.querySelector('.below').scrollIntoView()")
+        page.is_sound('hundred')
+        page.visit('about:blank')
+
+
 def main() -> int:
     with Page(1280, 800) as page:
         def bound(test: Any) -> Any:
             return functools.wraps(test)(lambda: test(page))
         tests = [the_first_minute, hostile_keys_behind_a_login, hostile_services, a_hundred_nodes]
+        tests += [a_hundred_processes] if 'processes' in sys.argv else []
         return int(run([bound(each) for each in tests if all(word in each.__name__ for word in sys.argv[1:])]))
 
 

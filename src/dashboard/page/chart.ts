@@ -1,9 +1,9 @@
 import { html, svg } from '../../lab/viewer/dom';
 import type { Moment, Overview } from './api';
 import { update } from './parts';
-import { clock, time } from './text';
+import { clock } from './text';
 
-const [height, top, bottom] = [112, 16, 18];
+const [height, top, bottom] = [116, 16, 22];
 
 // Lines over time, with the elections marked. The pointer or the arrow keys choose the moment whose figures are told.
 export class Chart {
@@ -20,7 +20,7 @@ export class Chart {
     this.element = html('figure', { class: 'card chart', tabindex: 0, 'aria-label': title });
     this.element.onpointermove = (event) => {
       const box = this.element.querySelector('svg')?.getBoundingClientRect();
-      if (box && this.overview) this.choose(this.overview.at - this.overview.span * (1 - (event.clientX - box.left) / box.width));
+      if (box && this.overview) this.choose(this.overview.at - spanOf(this.overview) * (1 - (event.clientX - box.left) / box.width));
     };
     this.element.onpointerleave = this.element.onblur = () => this.choose(undefined);
     this.element.onkeydown = (event) => {
@@ -31,11 +31,14 @@ export class Chart {
 
   draw(overview: Overview): void {
     this.overview = overview;
-    const { moments, at, span, step } = overview;
+    const { moments, at, step } = overview;
+    const span = spanOf(overview);
     const width = Math.max(this.element.clientWidth - 32, 100);
-    const highest = rounded(Math.max(...moments.flatMap((each) => this.lines.map(([field]) => each[field])), this.zeroCounts ? 1 : 0.1));
+    const values = moments.flatMap((each) => this.lines.map(([field]) => each[field])).filter((each) => each > 0).sort((a, b) => a - b);
+    // One stall must not flatten all other times, so the highest few are cut off. The figures tell them whole.
+    const highest = rounded(this.zeroCounts ? Math.max(1, ...values) : (values[Math.floor(values.length * 0.97)] ?? 1));
     const x = (when: number): number => Math.max(0, Math.round(10 * width * (1 - (at - when) / span)) / 10);
-    const y = (value: number): number => Math.round(10 * (height - bottom - (value / highest) * (height - top - bottom))) / 10;
+    const y = (value: number): number => Math.round(10 * (height - bottom - Math.min(value / highest, 1) * (height - top - bottom))) / 10;
     const paths = this.lines.map(([field], number) => {
       const runs: Moment[][] = [];
       for (const each of moments.filter((moment) => this.zeroCounts || moment[field] > 0)) {
@@ -58,7 +61,7 @@ export class Chart {
         { width, height, 'aria-hidden': 'true' },
         ...[0, 0.5, 1].map((part) => svg('line', { class: 'rule', x1: 0, x2: width, y1: y(part * highest), y2: y(part * highest) })),
         svg('text', { x: 0, y: top - 4 }, this.words(highest)),
-        svg('text', { x: 0, y: height - 3 }, `${time(span)} ago`),
+        svg('text', { x: 0, y: height - 3 }, `${Math.round(span / 60_000)} min ago`),
         svg('text', { x: width, y: height - 3, 'text-anchor': 'end' }, 'now'),
         svg('path', { class: 'elections', d: elections.map(({ event }) => `M${x(event.at)},${y(0) + 1}l3.5,6h-7Z`).join('') }),
         ...paths.reverse(),
@@ -78,8 +81,13 @@ export class Chart {
   }
 }
 
-// Up to 1, 2 or 5 times a power of ten.
+// A young cluster fills the chart, too.
+function spanOf({ moments, at, span }: Overview): number {
+  return Math.min(span, 60_000 * Math.max(1, Math.ceil((at - (moments[0]?.at ?? at)) / 60_000)));
+}
+
+// Up to a number that is easy to read.
 function rounded(value: number): number {
   const power = 10 ** Math.floor(Math.log10(value));
-  return power * ([1, 2, 5].find((each) => each * power >= value) ?? 10);
+  return power * ([1, 1.5, 2, 3, 5].find((each) => each * power >= value) ?? 10);
 }

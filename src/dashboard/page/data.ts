@@ -52,7 +52,7 @@ export class Data implements View {
     this.detail.choose(shelf.name, this.key);
     update(
       this.head,
-      choice('Shelves', shelves.map((each) => [each.name, each.name]), shelf.name, (chosen) => this.go(`#data:${chosen}`)),
+      shelves.length === 1 ? html('h2', {}, shelf.name) : choice('Shelves', shelves.map((each) => [each.name, each.name]), shelf.name, (chosen) => this.go(`#data:${chosen}`)),
       shelf.editable ? button('New', () => this.detail.create(this.folder)) : html('small', { class: 'soft' }, 'read-only'),
     );
     const focused = this.list.contains(document.activeElement);
@@ -112,7 +112,8 @@ export class Data implements View {
   }
 
   private note(rows: Row[], at: number): void {
-    this.changes = [...rows.map((each) => ({ ...each, at })).reverse(), ...this.changes].slice(0, 10);
+    const all = [...rows.map((each) => ({ ...each, at })).reverse(), ...this.changes];
+    this.changes = all.filter((each, place) => all.findIndex(({ key }) => key === each.key) === place).slice(0, 7); // the latest of each key
   }
 
   private turnTo(pages: string[]): void {

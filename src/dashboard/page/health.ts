@@ -49,7 +49,7 @@ export class Health implements View {
     this.dev.draw(overview);
     update(
       this.span,
-      html('h2', {}, 'Load'),
+      html('h2', {}, 'Load', html('small', {}, 'an election')),
       choice('Span of the charts', [['minutes', 'Last 5 minutes'], ['hour', 'Last hour']], span, (chosen) => {
         this.shared.span = chosen as typeof span;
         this.shared.refresh();

@@ -16,7 +16,7 @@ export function keyspaceTable(overview: Overview, keyspaces: Keyspace[], own: st
   const rows = keyspaces.map(({ whole, members, level }): Child[] => {
     const there = members.map((each) => dashboardAt(each.url)).find((each) => each);
     const href = whole.keyspace === own ? '#data' : there;
-    const kind = [whole.model, whole.protocol, whole.epoch > 0 && `term ${whole.epoch}`, whole.asleep && 'asleep', whole.shards.length > 0 && `${whole.shards.length} shards`, shards.get(whole.keyspace)];
+    const kind = [whole.model, whole.protocol, whole.epoch > 0 && `term ${whole.epoch}`, whole.asleep && 'asleep', whole.shards.length > 0 && `${whole.shards.length} shard${whole.shards.length === 1 ? '' : 's'}`, shards.get(whole.keyspace)];
     const lags = members.flatMap((each) => each.lag ?? []);
     const used = whole.quota > 0 ? `${size(whole.bytes)} of ${size(whole.quota)}` : whole.bytes > 0 ? size(whole.bytes) : '';
     return [

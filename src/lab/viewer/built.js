@@ -1847,7 +1847,7 @@
       place("now").replaceChildren(...now.map((each) => tellWithFields(each, colours)));
     });
     addEventListener("resize", drawPictures);
-    if (acts.every((act) => act.pictures.length === 0)) cards.openAll();
+    if (run.live || acts.every((act) => act.pictures.length === 0)) cards.openAll();
     const first = acts[0].pictures[0];
     if (first?.pace) player.goAt(first.pace);
     const started = run.eventsOf(acts[0], "start")[0]?.moment ?? 0;

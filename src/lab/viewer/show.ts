@@ -82,7 +82,7 @@ export function show(film: readonly FilmEvent[]): void {
   addEventListener('resize', drawPictures);
 
   // Without a picture, the few values of a state are what there is to learn: what a node has promised, say.
-  if (acts.every((act) => act.pictures.length === 0)) cards.openAll();
+  if (run.live || acts.every((act) => act.pictures.length === 0)) cards.openAll();
   const first = acts[0]!.pictures[0];
   if (first?.pace) player.goAt(first.pace);
   const started = run.eventsOf(acts[0]!, 'start')[0]?.moment ?? 0;

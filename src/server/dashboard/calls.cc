@@ -40,6 +40,8 @@ std::vector<std::string> protocols_for_buttons() {
 
 }  // namespace shown
 
+// A call's count of references belongs to one thread. `call = call` makes a capture that can be moved, so
+// that a completion passes other threads without touching that count.
 using Rank = dashboard::Viewer::Rank;
 using SurveyPtr = std::shared_ptr<const dashboard::Survey>;
 
@@ -87,12 +89,12 @@ void DashboardPages::answer_aside(const CallPtr& call, std::move_only_function<s
   auto json = std::make_shared<std::string>();
   place_.lane.io().work(
       {}, [json, make = std::move(make)]() mutable { *json = make(); },
-      [json, call] { call->answer(std::move(*json)); });
+      [json, call = call] { call->answer(std::move(*json)); });
 }
 
 void DashboardPages::overview(const CallPtr& call) {
   const auto span = call->text("span") == "hour" ? dashboard::Span::hour : dashboard::Span::minutes;
-  place_.observatory.survey(span, [this, call](SurveyPtr survey) {
+  place_.observatory.survey(span, [this, call = call](SurveyPtr survey) {
     if (!call->open()) return;
     dashboard::Sight sight{
         .keyspace = place_.config.name, .whole = sees_all(call->viewer), .find = call->text("find")};
@@ -113,14 +115,14 @@ void DashboardPages::record(const CallPtr& call) {
   const std::uint64_t ms = call->number("ms");
   if (ms == 0 || ms > static_cast<std::uint64_t>(dashboard::longest_recording / 1ms))
     return call->refuse(400, "A recording takes 1 to 10000 ms.");
-  place_.observatory.survey(dashboard::Span::minutes, [this, call, ms](SurveyPtr survey) {
+  place_.observatory.survey(dashboard::Span::minutes, [this, call = call, ms](SurveyPtr survey) {
     if (!call->open()) return;
     const dashboard::Replica* keyspace = dashboard::replica_in_sight(
         *survey, {.keyspace = place_.config.name, .whole = sees_all(call->viewer)}, call->text("keyspace"));
     if (keyspace == nullptr) return call->refuse(404, "No node that answers has such a keyspace.");
     std::set<NodeId> nodes;
     for (const dashboard::Seat& seat : keyspace->seats) nodes.insert(seat.node);
-    auto recorded = [this, call, survey, keyspace](dashboard::Tapes tapes) {
+    auto recorded = [this, call = call, survey, keyspace](dashboard::Tapes tapes) {
       if (!call->open()) return;
       if (tapes.empty())
         return call->refuse(409, "No member has recorded it. Each makes at most two recordings at once.");
@@ -189,7 +191,7 @@ void DashboardPages::edit(const CallPtr& call) {
     if (edit.key.size() + edit.value->size() > place_.config.max_request_bytes)
       return call->refuse(413, "That is more than max_request_bytes allows.");
   }
-  subject_->edit(call->viewer, edit, [call](const dashboard::Subject::Told<void>& done) {
+  subject_->edit(call->viewer, edit, [call = call](const dashboard::Subject::Told<void>& done) {
     done ? call->answer("{}") : call->refuse(409, done.error());
   });
 }
@@ -199,7 +201,7 @@ void DashboardPages::dev(const CallPtr& call) {
   if (const std::string protocol = call->text("protocol"); !protocol.empty()) {
     if (std::ranges::count(shown::protocols_for_buttons(), protocol) == 0)
       return call->refuse(400, "The buttons have no such protocol.");
-    return place_.observatory.change_protocol(place_.config.name, protocol, [call](const auto& now) {
+    return place_.observatory.change_protocol(place_.config.name, protocol, [call = call](const auto& now) {
       now ? call->answer("{}") : call->refuse(409, "The protocol was not changed: " + now.error());
     });
   }

@@ -82,6 +82,8 @@ void Meter::leader_changed(NodeId leader, Epoch epoch) {
   if (std::exchange(leader_, leader) == leader) return;
   if (untold_.size() < most_elections) untold_.push_back({wall_time(), leader, epoch});
   if (leader.none() || keyspace_.byzantine()) return;
+  // A new protocol begins with an election, which is no sign of trouble.
+  if (std::exchange(generation_, keyspace_.generation().number) != keyspace_.generation().number) return;
   if (elected_.size() == most_elections) elected_.erase(elected_.begin());
   elected_.push_back(runtime::now());
 }

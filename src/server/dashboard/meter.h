@@ -60,6 +60,7 @@ class Meter final : public node::Probe {
   dashboard::Heat keys_;
   dashboard::Heat ranges_;
   NodeId leader_;
+  std::uint64_t generation_ = 0;
   std::vector<Election> untold_;
   std::vector<Instant> elected_;  // lately
   std::map<std::uint64_t, Recorder> recorders_;

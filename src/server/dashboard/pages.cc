@@ -76,7 +76,13 @@ DashboardPages::~DashboardPages() { place_.observatory.logbook().hide(place_.con
 // No setting lets the page of another origin make a call.
 bool DashboardPages::refused(http::Exchange& exchange) {
   const std::string_view site = exchange.header("sec-fetch-site");
-  if (site.empty() || site == "same-origin") return access_.answered(exchange, http::Stake::effect);
+  const std::string_view origin = exchange.header("origin");
+  const auto is_at = [&](std::string_view field) {
+    return origin.ends_with("://" + std::string(exchange.header(field)));
+  };
+  const bool own =
+      site.empty() ? origin.empty() || is_at("host") || is_at("x-forwarded-host") : site == "same-origin";
+  if (own) return access_.answered(exchange, http::Stake::effect);
   answer_dashboard(exchange, 403, plain_text,
                    Bytes::literal("quorate: only the dashboard's own page may call this\n"));
   return true;
@@ -108,7 +114,7 @@ void DashboardPages::handle(http::Exchange& exchange) {
 }
 
 void DashboardPages::admit(const CallPtr& call) {
-  subject_->log_in(call->login, [this, call](dashboard::Subject::Told<dashboard::Viewer> viewer) {
+  subject_->log_in(call->login, [this, call = call](dashboard::Subject::Told<dashboard::Viewer> viewer) {
     if (!call->open()) return;
     if (!viewer) return call->refuse(503, viewer.error());
     call->viewer = *std::move(viewer);

@@ -353,7 +353,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
       this.detail.choose(shelf.name, this.key);
       update(
         this.head,
-        choice("Shelves", shelves.map((each) => [each.name, each.name]), shelf.name, (chosen) => this.go(`#data:${chosen}`)),
+        shelves.length === 1 ? html("h2", {}, shelf.name) : choice("Shelves", shelves.map((each) => [each.name, each.name]), shelf.name, (chosen) => this.go(`#data:${chosen}`)),
         shelf.editable ? button("New", () => this.detail.create(this.folder)) : html("small", { class: "soft" }, "read-only")
       );
       const focused = this.list.contains(document.activeElement);
@@ -408,7 +408,8 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
       this.note(feed.rows, before ? Date.now() : 0);
     }
     note(rows, at) {
-      this.changes = [...rows.map((each) => ({ ...each, at })).reverse(), ...this.changes].slice(0, 10);
+      const all = [...rows.map((each) => ({ ...each, at })).reverse(), ...this.changes];
+      this.changes = all.filter((each, place2) => all.findIndex(({ key }) => key === each.key) === place2).slice(0, 7);
     }
     turnTo(pages) {
       [this.pages, this.listing, this.fresh] = [pages, void 0, /* @__PURE__ */ new Set()];
@@ -479,7 +480,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
   }
 
   // ../../dashboard/page/chart.ts
-  var [height, top, bottom] = [112, 16, 18];
+  var [height, top, bottom] = [116, 16, 22];
   var Chart = class {
     // a time; else the latest
     constructor(title, words, lines, zeroCounts = false) {
@@ -490,7 +491,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
       this.element = html("figure", { class: "card chart", tabindex: 0, "aria-label": title });
       this.element.onpointermove = (event) => {
         const box = this.element.querySelector("svg")?.getBoundingClientRect();
-        if (box && this.overview) this.choose(this.overview.at - this.overview.span * (1 - (event.clientX - box.left) / box.width));
+        if (box && this.overview) this.choose(this.overview.at - spanOf(this.overview) * (1 - (event.clientX - box.left) / box.width));
       };
       this.element.onpointerleave = this.element.onblur = () => this.choose(void 0);
       this.element.onkeydown = (event) => {
@@ -507,11 +508,13 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
     chosen;
     draw(overview) {
       this.overview = overview;
-      const { moments, at, span, step } = overview;
+      const { moments, at, step } = overview;
+      const span = spanOf(overview);
       const width2 = Math.max(this.element.clientWidth - 32, 100);
-      const highest = rounded(Math.max(...moments.flatMap((each) => this.lines.map(([field]) => each[field])), this.zeroCounts ? 1 : 0.1));
+      const values = moments.flatMap((each) => this.lines.map(([field]) => each[field])).filter((each) => each > 0).sort((a, b) => a - b);
+      const highest = rounded(this.zeroCounts ? Math.max(1, ...values) : values[Math.floor(values.length * 0.97)] ?? 1);
       const x = (when) => Math.max(0, Math.round(10 * width2 * (1 - (at - when) / span)) / 10);
-      const y = (value) => Math.round(10 * (height - bottom - value / highest * (height - top - bottom))) / 10;
+      const y = (value) => Math.round(10 * (height - bottom - Math.min(value / highest, 1) * (height - top - bottom))) / 10;
       const paths = this.lines.map(([field], number) => {
         const runs = [];
         for (const each of moments.filter((moment) => this.zeroCounts || moment[field] > 0)) {
@@ -534,7 +537,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
           { width: width2, height, "aria-hidden": "true" },
           ...[0, 0.5, 1].map((part) => svg("line", { class: "rule", x1: 0, x2: width2, y1: y(part * highest), y2: y(part * highest) })),
           svg("text", { x: 0, y: top - 4 }, this.words(highest)),
-          svg("text", { x: 0, y: height - 3 }, `${time(span)} ago`),
+          svg("text", { x: 0, y: height - 3 }, `${Math.round(span / 6e4)} min ago`),
           svg("text", { x: width2, y: height - 3, "text-anchor": "end" }, "now"),
           svg("path", { class: "elections", d: elections.map(({ event }) => `M${x(event.at)},${y(0) + 1}l3.5,6h-7Z`).join("") }),
           ...paths.reverse(),
@@ -551,9 +554,12 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
       if (this.overview) this.draw(this.overview);
     }
   };
+  function spanOf({ moments, at, span }) {
+    return Math.min(span, 6e4 * Math.max(1, Math.ceil((at - (moments[0]?.at ?? at)) / 6e4)));
+  }
   function rounded(value) {
     const power = 10 ** Math.floor(Math.log10(value));
-    return power * ([1, 2, 5].find((each) => each * power >= value) ?? 10);
+    return power * ([1, 1.5, 2, 3, 5].find((each) => each * power >= value) ?? 10);
   }
 
   // ../../dashboard/page/dev.ts
@@ -660,7 +666,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
     const rows = keyspaces.map(({ whole, members, level }) => {
       const there = members.map((each) => dashboardAt(each.url)).find((each) => each);
       const href = whole.keyspace === own ? "#data" : there;
-      const kind = [whole.model, whole.protocol, whole.epoch > 0 && `term ${whole.epoch}`, whole.asleep && "asleep", whole.shards.length > 0 && `${whole.shards.length} shards`, shards.get(whole.keyspace)];
+      const kind = [whole.model, whole.protocol, whole.epoch > 0 && `term ${whole.epoch}`, whole.asleep && "asleep", whole.shards.length > 0 && `${whole.shards.length} shard${whole.shards.length === 1 ? "" : "s"}`, shards.get(whole.keyspace)];
       const lags = members.flatMap((each) => each.lag ?? []);
       const used = whole.quota > 0 ? `${size(whole.bytes)} of ${size(whole.quota)}` : whole.bytes > 0 ? size(whole.bytes) : "";
       return [
@@ -753,7 +759,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
       this.dev.draw(overview);
       update(
         this.span,
-        html("h2", {}, "Load"),
+        html("h2", {}, "Load", html("small", {}, "an election")),
         choice("Span of the charts", [["minutes", "Last 5 minutes"], ["hour", "Last hour"]], span, (chosen) => {
           this.shared.span = chosen;
           this.shared.refresh();
