@@ -169,20 +169,23 @@ def a_hundred_nodes(page: Page) -> None:
 
 
 def a_hundred_processes(page: Page) -> None:
-    """It takes minutes, so it runs only when it is named. The page comes through the relay of a node without a replica."""
+    """It runs only when it is named, and needs a release build and two cores; NODES=N takes fewer. The page comes
+    through the relay of a node without a replica."""
+    count = int(os.environ.get('NODES', 100))
     with Pool(os.path.join(TEMPORARY, 'pool')) as pool:
         token = pool.do('node', 'token').strip()
-        for number in range(4, 101):
+        for number in range(4, count + 1):
             node = pool.newcomer(f'n{number}', '--token', token, '--cores', '1', '--zone', 'abc'[number % 3])
             pool.nodes[node.name] = node.start()
-            wait_for(node.name, lambda: 'clients come in' in node.log(), 120)
+            if number % 10 == 0:
+                wait_for(node.name, lambda: all('clients' in each.log() for each in list(pool.nodes.values())[-10:]), 120, 1)
         wait_for('all nodes', lambda: [each['reach'] for each in Dashboard(f'127.0.0.1:{pool.port}')('overview')['nodes']]
-                 == 100 * ['answers'], 300, 2)
-        pool['n42'].kill()
-        page.visit(f'http://{pool["n100"].host}:{pool.port}/ui/')
-        page.says('n42 is down', '.verdict')
-        page.says('n42 is out of reach', '.events')
-        assert page.run("return document.querySelectorAll('.map .node').length") == 100
+                 == count * ['answers'], 300, 2)
+        pool['n7'].kill()
+        page.visit(f'http://{pool[f"n{count}"].host}:{pool.port}/ui/')
+        page.says('n7 is down', '.verdict')
+        page.says('n7 is out of reach', '.events')
+        assert page.run("return document.querySelectorAll('.map .node').length") == count
         page.run("document.querySelector('.below').scrollIntoView()")
         page.is_sound('hundred')
         page.visit('about:blank')

@@ -1,7 +1,7 @@
 import { html, svg } from '../../lab/viewer/dom';
 import type { Moment, Overview } from './api';
 import { update } from './parts';
-import { clock } from './text';
+import { clock, time } from './text';
 
 const [height, top, bottom] = [116, 16, 22];
 
@@ -61,7 +61,7 @@ export class Chart {
         { width, height, 'aria-hidden': 'true' },
         ...[0, 0.5, 1].map((part) => svg('line', { class: 'rule', x1: 0, x2: width, y1: y(part * highest), y2: y(part * highest) })),
         svg('text', { x: 0, y: top - 4 }, this.words(highest)),
-        svg('text', { x: 0, y: height - 3 }, `${Math.round(span / 60_000)} min ago`),
+        svg('text', { x: 0, y: height - 3 }, `${time(span)} ago`),
         svg('text', { x: width, y: height - 3, 'text-anchor': 'end' }, 'now'),
         svg('path', { class: 'elections', d: elections.map(({ event }) => `M${x(event.at)},${y(0) + 1}l3.5,6h-7Z`).join('') }),
         ...paths.reverse(),
@@ -83,7 +83,7 @@ export class Chart {
 
 // A young cluster fills the chart, too.
 function spanOf({ moments, at, span }: Overview): number {
-  return Math.min(span, 60_000 * Math.max(1, Math.ceil((at - (moments[0]?.at ?? at)) / 60_000)));
+  return Math.min(span, Math.max(30_000, at - (moments[0]?.at ?? at)));
 }
 
 // Up to a number that is easy to read.

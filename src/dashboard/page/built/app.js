@@ -537,7 +537,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
           { width: width2, height, "aria-hidden": "true" },
           ...[0, 0.5, 1].map((part) => svg("line", { class: "rule", x1: 0, x2: width2, y1: y(part * highest), y2: y(part * highest) })),
           svg("text", { x: 0, y: top - 4 }, this.words(highest)),
-          svg("text", { x: 0, y: height - 3 }, `${Math.round(span / 6e4)} min ago`),
+          svg("text", { x: 0, y: height - 3 }, `${time(span)} ago`),
           svg("text", { x: width2, y: height - 3, "text-anchor": "end" }, "now"),
           svg("path", { class: "elections", d: elections.map(({ event }) => `M${x(event.at)},${y(0) + 1}l3.5,6h-7Z`).join("") }),
           ...paths.reverse(),
@@ -555,7 +555,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
     }
   };
   function spanOf({ moments, at, span }) {
-    return Math.min(span, 6e4 * Math.max(1, Math.ceil((at - (moments[0]?.at ?? at)) / 6e4)));
+    return Math.min(span, Math.max(3e4, at - (moments[0]?.at ?? at)));
   }
   function rounded(value) {
     const power = 10 ** Math.floor(Math.log10(value));
