@@ -11,6 +11,7 @@ namespace {
 
 constexpr Duration slow_flush = 50ms;
 constexpr std::uint64_t flushes_to_judge = 3;
+constexpr std::uint64_t pings_to_judge = 3;  // an idle link of a pool has only one, from a busy moment
 constexpr std::uint32_t flapping_losses = 3;
 constexpr std::uint32_t many_elections = 5;
 constexpr Duration most_drift = 1s;
@@ -155,7 +156,7 @@ class Doctor {
       const auto answer = survey_.answers.find(from.node);
       if (answer == survey_.answers.end()) continue;
       for (const Link& link : answer->second.report.links) {
-        if (link.up && link.round_trip > std::get<0>(longest) &&
+        if (link.up && link.pings >= pings_to_judge && link.round_trip > std::get<0>(longest) &&
             std::ranges::count(view.members, link.to, &MemberView::node) != 0)
           longest = {link.round_trip, from.node, link.to};
       }

@@ -25,7 +25,7 @@ struct Diagnosis : testing::Test {
       Report& report = survey.answers[NodeId(id)].report;
       if (id <= 3) report.replicas = {replica};
       for (std::uint64_t to = 1; to <= nodes; ++to) {
-        if (to != id) report.links.push_back({NodeId(to), true, 1ms});
+        if (to != id) report.links.push_back({NodeId(to), true, 1ms, 0, 3});
       }
     }
   }
@@ -101,6 +101,7 @@ TEST_F(Diagnosis, EachFindingBeginsAtItsLimit) {
   };
   check("slow_disk", [&](Duration each) { of(2).flushing = {10, 10 * each}; }, 50ms, 51ms);
   check("far_peer", [&](Duration trip) { link(1, 3).round_trip = trip; }, 60ms, 61ms);
+  check("far_peer", [&](std::uint64_t pings) { link(1, 3) = {NodeId(3), true, 1s, 0, pings}; }, 2U, 3U);
   check("flapping", [&](std::uint32_t losses) { link(1, 3).losses = link(3, 1).losses = losses; }, 2U, 3U);
   check("clock_drift", [&](Duration off) { survey.answers[NodeId(2)].ahead = off; }, -1000ms, -1001ms);
   check("elections", [&](std::uint32_t count) { main_at(3).elections = count; }, 4U, 5U);

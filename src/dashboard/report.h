@@ -28,8 +28,9 @@ struct Link {
   bool up = false;
   Duration round_trip{};     // the shortest of the latest; 0: not measured
   std::uint32_t losses = 0;  // lately
+  std::uint64_t pings = 0;   // that were answered
 };
-BOOST_DESCRIBE_STRUCT(Link, (), (to, up, round_trip, losses))
+BOOST_DESCRIBE_STRUCT(Link, (), (to, up, round_trip, losses, pings))
 inline constexpr Duration lately = 10min;
 
 struct Seat {

@@ -34,7 +34,7 @@ export function keyspaceTable(overview: Overview, keyspaces: Keyspace[], own: st
 export function nodeTable(nodes: NodeView[]): HTMLElement {
   const rows = nodes.map((node): Child[] => {
     const told = (says: string): string => (node.reach === 'answers' ? says : '–');
-    const about = [node.reach === 'answers' ? `up ${time(Math.max(1000, Math.floor(node.uptime / 1000) * 1000))}` : states[node.reach], node.duty, node.zone, node.version];
+    const about = [node.reach === 'answers' ? `up ${time(Math.max(1000, Math.floor(node.uptime / 1000) * 1000))}` : states[node.reach], node.duty, node.zone && `zone ${node.zone}`, node.version];
     return [
       html('div', { class: 'named' }, sign(levels[node.reach]), html('p', {}, html('b', {}, node.name), html('small', {}, about.filter(Boolean).join(' · ')))),
       `${node.leads} of ${node.replicas}`,

@@ -162,7 +162,7 @@ dashboard::Report Logbook::report(dashboard::Span span) {
     const auto losses = std::ranges::count_if(link.losses, [since](Instant at) { return at > since; });
     report.links.push_back({peer, node_.is_linked(peer),
                             link.round_trips.empty() ? Duration() : std::ranges::min(link.round_trips),
-                            static_cast<std::uint32_t>(losses)});
+                            static_cast<std::uint32_t>(losses), link.pings});
   }
   std::set<std::string> logs;
   for (runtime::Keyspace* each : replicas()) {

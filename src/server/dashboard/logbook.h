@@ -48,6 +48,7 @@ class Logbook {
     bool up = false;
     std::vector<Instant> losses{};
     std::vector<Duration> round_trips{};  // the latest
+    std::uint64_t pings = 0;
   };
 
   [[nodiscard]] std::vector<runtime::Keyspace*> replicas() const;

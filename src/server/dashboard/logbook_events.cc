@@ -10,6 +10,13 @@
 #include "server/dashboard/meter.h"
 
 namespace quorate::server {
+namespace {
+
+std::uint64_t count_of(const Durations& times) {
+  return std::accumulate(times.counts.begin(), times.counts.end(), std::uint64_t{0});
+}
+
+}  // namespace
 
 using dashboard::Level;
 
@@ -27,8 +34,7 @@ void Logbook::look() {
   for (runtime::Keyspace* keyspace : replicas()) look_at(*keyspace, point);
   const Durations times = node_.flush_times();
   const dashboard::Timing flushes{
-      std::accumulate(times.counts.begin(), times.counts.end(), std::uint64_t{0}),
-      std::chrono::duration_cast<Duration>(std::chrono::duration<double>(times.sum))};
+      count_of(times), std::chrono::duration_cast<Duration>(std::chrono::duration<double>(times.sum))};
   point.flushing = {flushes.count - flushes_.count, flushes.sum - flushes_.sum};
   flushes_ = flushes;
   history_.add(wall_time(), point);
@@ -102,7 +108,8 @@ void Logbook::look_at_links() {
   auto before = std::exchange(links_, {});
   for (const auto& peer : node_.peers()) {
     Watched& link = links_[peer.id] = std::move(before[peer.id]);
-    if (peer.connected && peer.round_trip.count() != 0) push(link.round_trips, Duration(peer.round_trip));
+    const std::uint64_t pings = count_of(peer.round_trips);
+    if (std::exchange(link.pings, pings) != pings) push(link.round_trips, Duration(peer.round_trip));
     if (std::exchange(link.up, peer.connected) == peer.connected) continue;
     if (!peer.connected) push(link.losses, looked_at_);
     if (link.losses.empty()) continue;  // it is up for the first time

@@ -683,7 +683,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
   function nodeTable(nodes) {
     const rows = nodes.map((node) => {
       const told = (says) => node.reach === "answers" ? says : "–";
-      const about = [node.reach === "answers" ? `up ${time(Math.max(1e3, Math.floor(node.uptime / 1e3) * 1e3))}` : states[node.reach], node.duty, node.zone, node.version];
+      const about = [node.reach === "answers" ? `up ${time(Math.max(1e3, Math.floor(node.uptime / 1e3) * 1e3))}` : states[node.reach], node.duty, node.zone && `zone ${node.zone}`, node.version];
       return [
         html("div", { class: "named" }, sign(levels[node.reach]), html("p", {}, html("b", {}, node.name), html("small", {}, about.filter(Boolean).join(" · ")))),
         `${node.leads} of ${node.replicas}`,
