@@ -22,6 +22,7 @@
 #include "sim/arena/command.h"
 #include "sim/faults/coverage_report.h"
 #include "sim/faults/crash_points.h"
+#include "sim/portion.h"
 #include "sim/run.h"
 #include "sim/scenario.h"
 #include "sim/seeds.h"
@@ -34,12 +35,17 @@ namespace quorate::sim {
 
 namespace {
 
-bool parse_range(std::string_view text, Arguments& arguments) {
-  const auto seeds = parse_seeds(text);
-  if (!seeds) return false;
-  arguments.first = seeds->first;
-  arguments.last = seeds->last;
-  return true;
+// Leaves only the runs of the portion. False if it has none.
+bool narrow(Arguments& a, const Portion& portion, Seeds seeds) {
+  if (auto& files = a.scenarios.empty() ? a.illustrated : a.scenarios; !files.empty()) {
+    files = portion.of(files);
+    return !files.empty();
+  }
+  const auto own = portion.of(seeds);
+  a.first = own.value_or(seeds).first;
+  a.last = own.value_or(seeds).last;
+  const bool single = a.exhaustive || a.detectors || !a.adversary.empty() || (a.replay && !a.crash_points);
+  return single ? portion.has_single_runs() : own.has_value();
 }
 
 bool parse_list(std::string_view text, std::vector<std::uint32_t>& list) {
@@ -359,6 +365,8 @@ int sim_main(std::vector<std::string> arguments, const Dress& dress) {
       "Run a protocol in a simulated cluster with everything going wrong, seed after seed, and judge it.",
       "quorate sim");
   define_options(app, a);
+  Portion portion;
+  portion.add_to(app);
   if (dress && !dress(app)) return 0;
   std::ranges::reverse(arguments);  // as CLI11 wants them
   try {
@@ -374,6 +382,9 @@ int sim_main(std::vector<std::string> arguments, const Dress& dress) {
     return usage("--diagram is drawn as lanes or mermaid");
   if (!a.trace.empty() && !a.replay && a.adversary.empty())
     return usage("--trace wants --replay SEED: it is of one run");
+  const auto seeds = parse_seeds(a.seeds);
+  if (!seeds) return usage("--seeds wants one number or a range, as in 17 or 1..1000");
+  if (!narrow(a, portion, *seeds)) return portion.empty();
   if (!a.scenarios.empty()) return play(a);
   if (!a.illustrated.empty()) return illustrate_all(a);
   if (a.exhaustive) {
@@ -387,7 +398,6 @@ int sim_main(std::vector<std::string> arguments, const Dress& dress) {
     fmt::print("{}", registry::compare_detectors(a.replay.value_or(1)));
     return 0;
   }
-  if (!parse_range(a.seeds, a)) return usage("--seeds wants one number or a range, as in 17 or 1..1000");
   const bool whole_nodes = a.changes && registry::find(a.protocol);  // a Byzantine protocol runs either way
   if (a.options.verifiable && !whole_nodes && registry::find_standalone(a.protocol))
     return usage("--verifiable needs a keyspace; a Byzantine protocol carries one only with --changes");
