@@ -29,7 +29,7 @@ void fill_in(Config& config, NodeId self, bool local) {
     config.name = named ? name.data() : "n-" + to_hex(self).substr(6);
   }
   const net::Address own{config.pool.host, config.pool.peer_port, config.peer_tls.has_value()};
-  config.listen_peers = {own};
+  if (config.listen_peers.empty()) config.listen_peers = {own};  // a pod listens at every address
   config.peer_urls = {net::to_url(own)};
 }
 
