@@ -1,17 +1,49 @@
 # Three nodes for clients of etcd: kubectl apply -f quorate.yaml. Clients reach them at quorate-client:2379.
-# Set `image` to where yours is.
+# Set `image` to where yours is, and keep `replicas` at what `kubectl scale` has set.
+# Before you apply this over the manifest of release 0.2, read docs/guide/kubernetes.md.
 #
-# For another size, change `replicas` and --initial-cluster before the first apply. A running set grows like this:
-#   1. List the new pods in --initial-cluster, and set --initial-cluster-state=existing. Leave `replicas` as it is.
-#      Apply, and wait until all pods are ready again.
-#   2. Raise `replicas` by one, and apply. When the new pod runs, make it a member:
-#        quorate member add quorate-3 --peer-urls http://quorate-3.quorate:2380
-#      Wait until it is ready. Repeat this step for each new pod.
-# To shrink, take the last pod: `quorate member remove quorate-4`, lower `replicas` by one, and delete its volume claim.
+# tools/manifests writes this from deploy/helm/quorate, which has TLS, users, backups and more.
+# Digest: d213a6f509970cf18da0afe5a91ced15
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: quorate
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: quorate}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: quorate
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: quorate-cluster  # the pods write which cluster is theirs, and the token that lets a pod join
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: quorate
+rules:
+  - {apiGroups: [""], resources: [secrets], resourceNames: [quorate-cluster], verbs: [get, patch]}
+  - {apiGroups: [apps], resources: [statefulsets/scale], resourceNames: [quorate], verbs: [get]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: quorate
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: quorate}
+subjects:
+  - {kind: ServiceAccount, name: quorate}
+---
 apiVersion: v1
 kind: Service
 metadata:
-  name: quorate  # names for the nodes, also before they are ready: they need each other for that
+  name: quorate  # names for the nodes, also before they are ready and while they leave
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -25,18 +57,10 @@ kind: Service
 metadata:
   name: quorate-client
 spec:
+  type: ClusterIP
   selector: {app: quorate}
   ports:
     - {name: client, port: 2379}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: quorate
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {app: quorate}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -52,11 +76,16 @@ spec:
     metadata:
       labels: {app: quorate}
     spec:
+      serviceAccountName: quorate
+      enableServiceLinks: false  # a Service of this name would set variables that begin with QUORATE_
       securityContext:
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
         runAsNonRoot: true
         runAsUser: 65532
-        fsGroup: 65532
-        seccompProfile: {type: RuntimeDefault}
+        seccompProfile:
+          type: RuntimeDefault
+      terminationGracePeriodSeconds: 3600
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -65,49 +94,98 @@ spec:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: {app: quorate}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app: quorate}
       containers:
         - name: quorate
-          image: quorate:latest
-          args:
-            - serve
-            - --name=$(NAME)
-            - --data-dir=/data/quorate
-            - --listen-client-urls=http://0.0.0.0:2379
-            - --listen-peer-urls=http://0.0.0.0:2380
-            - --listen-metrics-urls=http://0.0.0.0:2381
-            - --advertise-client-urls=http://$(NAME).quorate:2379
-            - --initial-advertise-peer-urls=http://$(NAME).quorate:2380
-            - --initial-cluster=quorate-0=http://quorate-0.quorate:2380,quorate-1=http://quorate-1.quorate:2380,quorate-2=http://quorate-2.quorate:2380
-            - --initial-cluster-state=new
-            - --initial-cluster-token=quorate
+          args: [pod, serve]
+          image: "quorate:latest"
           env:
-            - name: NAME
+            - name: POD_NAME
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
-          ports:
-            - {name: client, containerPort: 2379}
-            - {name: peer, containerPort: 2380}
-            - {name: metrics, containerPort: 2381}
-          startupProbe:
-            httpGet: {path: /readyz, port: metrics}
-            periodSeconds: 2
-            failureThreshold: 300  # a new member is brought its state first
-          readinessProbe:
-            httpGet: {path: /readyz, port: metrics}
-            periodSeconds: 5
-          livenessProbe:
-            httpGet: {path: /livez, port: metrics}
-            periodSeconds: 10
-            failureThreshold: 6
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef: {fieldPath: metadata.namespace}
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef: {fieldPath: spec.nodeName}
+            - name: QUORATE_POD
+              value: |
+                {
+                  "account": "/var/run/secrets/kubernetes.io/serviceaccount",
+                  "clientCertificates": false,
+                  "clientTls": false,
+                  "hasUsers": false,
+                  "hosts": "quorate-{}.quorate.$(POD_NAMESPACE).svc",
+                  "keyspaces": [
+                    {
+                      "copies": 5,
+                      "fixed": "(etcd port=2379)",
+                      "model": "etcd",
+                      "name": "default",
+                      "port": 2379,
+                      "protocol": "raft",
+                      "settings": []
+                    }
+                  ],
+                  "listen": "0.0.0.0",
+                  "logFormat": "text",
+                  "logLevel": "info",
+                  "peerPort": 2380,
+                  "peerTls": false,
+                  "probePort": 2381,
+                  "rebuildAfter": "5m",
+                  "secrets": "/etc/quorate",
+                  "seeds": "quorate.$(POD_NAMESPACE).svc:2380",
+                  "service": "quorate-client.$(POD_NAMESPACE).svc",
+                  "set": "quorate",
+                  "users": [],
+                  "volume": "/data",
+                  "zoneLabel": ""
+                }
           resources:
-            requests: {cpu: 250m, memory: 256Mi}
-            limits: {memory: 1Gi}
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 250m
+              memory: 256Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
+          terminationMessagePolicy: FallbackToLogsOnError
+          ports:
+            - {name: client, containerPort: 2379}
+            - {name: peer, containerPort: 2380}
+            - {name: metrics, containerPort: 2381}
+          # /livez passes while a node waits to join, reads its log or catches up, however long that takes.
+          startupProbe:
+            httpGet: {path: /livez, port: metrics}
+            periodSeconds: 2
+            failureThreshold: 300
+          readinessProbe:
+            httpGet: {path: /readyz, port: metrics}
+            periodSeconds: 2
+            timeoutSeconds: 5
+          livenessProbe:
+            httpGet: {path: /livez, port: metrics}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          lifecycle:
+            preStop:
+              exec: {command: [/usr/bin/quorate, pod, leave]}
           volumeMounts:
             - {name: data, mountPath: /data}
+            - {name: users, mountPath: /etc/quorate/users, readOnly: true}
+      volumes:
+        - name: users
+          secret: {secretName: "quorate-users", optional: true}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """What deploy/ holds works with the server of today: the archive's programs, the sample configuration, the arguments
-and probes of the Kubernetes manifests."""
+and probes of the released Kubernetes manifest. pod_test.py has those of today's."""
 import glob
 import os
 import re
@@ -14,6 +14,11 @@ from cluster import QUORATE, ROOT, Gateway, free_port, run, stop, wait_for
 
 TEMPORARY = tempfile.mkdtemp(prefix='deploy-')
 DEPLOY = os.path.join(ROOT, 'deploy')
+RELEASED = ['serve', '--name=$(NAME)', '--data-dir=/data/quorate', '--listen-client-urls=http://0.0.0.0:2379',
+            '--listen-peer-urls=http://0.0.0.0:2380', '--listen-metrics-urls=http://0.0.0.0:2381',
+            '--advertise-client-urls=http://$(NAME).quorate:2379', '--initial-advertise-peer-urls=http://$(NAME).quorate:2380',
+            '--initial-cluster=' + ','.join(f'quorate-{n}=http://quorate-{n}.quorate:2380' for n in range(3)),
+            '--initial-cluster-state=new', '--initial-cluster-token=quorate']
 
 
 def begin(name, *words, **variables):
@@ -73,14 +78,11 @@ def the_sample_configuration_starts_a_node():
 
 
 class Pods:
-    """The manifest's arguments, with addresses of this machine in the place of the pods'."""
+    """The arguments of release 0.2's manifest, with addresses of this machine in the place of the pods'."""
 
     def __init__(self, name: str) -> None:
-        with open(os.path.join(DEPLOY, 'kubernetes', 'quorate.yaml'), encoding='utf-8') as file:
-            text = file.read()
-        self.arguments = re.findall(r'^ {12}- (serve|--\S+)$', text, re.M)
-        self.probes = set(re.findall(r'httpGet: {path: (\S+), port: metrics}', text))
-        assert len(self.arguments) > 5 and self.probes == {'/livez', '/readyz'}, (self.arguments, self.probes)
+        self.arguments = list(RELEASED)
+        self.probes = {'/livez', '/readyz'}
         self.name = name
         self.ports = [{inside: free_port() for inside in ('2379', '2380', '2381')} for _ in range(7)]
         self.running: dict[int, subprocess.Popen[bytes]] = {}
@@ -115,7 +117,7 @@ class Pods:
                                                            check=False).returncode == 0, 60)
 
 
-def the_manifest_starts_three_nodes_and_scales_as_advised() -> None:
+def the_released_manifest_starts_three_nodes_and_scales_by_hand() -> None:
     pods = Pods('pod')
     try:
         pods.start(0, 1, 2)
@@ -160,11 +162,15 @@ def a_longer_list_founds_no_second_cluster() -> None:
         stop(*pods.running.values())
 
 
+def what_is_generated_is_up_to_date() -> None:
+    subprocess.run([sys.executable, os.path.join(ROOT, 'tools', 'manifests'), '--check'], check=True)
+
+
 def main():
     try:
         sanitized = 'QUORATE_SANITIZED' in os.environ  # such programs need their compiler's libraries
-        return run([the_sample_configuration_starts_a_node, the_manifest_starts_three_nodes_and_scales_as_advised,
-                    a_longer_list_founds_no_second_cluster] +
+        return run([the_sample_configuration_starts_a_node, the_released_manifest_starts_three_nodes_and_scales_by_hand,
+                    a_longer_list_founds_no_second_cluster, what_is_generated_is_up_to_date] +
                    ([] if sanitized else [the_archive_needs_no_library]))
     finally:
         shutil.rmtree(TEMPORARY, ignore_errors=True)
