@@ -1,5 +1,6 @@
 """tests/nightly in a few seconds: sweeps of the simulator, one interrupted and resumed; and that it fails when a part
 does, by a simulator that only claims."""
+import glob
 import importlib.machinery
 import importlib.util
 import json
@@ -11,8 +12,10 @@ import subprocess
 import sys
 import tempfile
 import time
+import types
+from unittest import mock
 
-from cluster import ROOT, run
+from cluster import QUORATE, ROOT, run
 
 sys.dont_write_bytecode = True
 sys.path[1:1] = [os.path.join(ROOT, 'tests'), os.path.join(ROOT, 'tests', 'faults')]
@@ -135,10 +138,62 @@ def test_a_simulator_that_dies_is_a_failure():
         assert done.returncode == 1 and state['parts']['raft']['outcome'] == 'FAILED'
 
 
-def test_brings_the_rarest_pairs_together():
+def sim(*words: str, status: int = 0) -> str:
+    done = subprocess.run([QUORATE, 'sim', *words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    assert done.returncode == status, done
+    return done.stdout
+
+
+def test_shards_make_each_run_once() -> None:
+    def seeds(*words: str) -> list[str]:
+        return re.findall(r'^seed \d+ ok hash=\w+', sim(*words, '--verbose', '--jobs=1'), re.M)
+    last = 2**64 - 1
+    for kind, count in ((['--ops=10', '--seeds=5..8'], 3), (['--protocol=two_phase', '--seeds=1..7'], 3),
+                        (['--protocol=two_phase', '--seeds=1..2'], 4)):
+        parts = [seeds(*kind, f'--shard={index}/{count}') for index in range(count)]
+        assert sum(parts, []) == seeds(*kind) and 0 < max(map(len, parts)) <= min(map(len, parts)) + 1, parts
+    assert seeds('--protocol=two_phase', f'--seeds=0..{last}', '--shard=1/2', '--for=0.01')[0].startswith(f'seed {2**63} ')
+    assert 'pool: 1 seeds' in sim('pool', '--seconds=1', '--no-faults', '--nodes=1', '--keyspaces=1', '--seeds=1..3', '--shard=1/2')
+    files = sorted(glob.glob(os.path.join(ROOT, 'tests', 'scenarios', 'raft*.txt')))[:2]
+    assert [sim(f'--shard={index}/2', '--scenario', *files) for index in range(2)] == [f'{file} ok\n' for file in files]
+    for single in (['--exhaustive'], ['--replay=1'], ['--detectors'], ['--crash-points', '--seeds=1'], ['pool', '--seeds=1']):
+        assert sim(*single, '--shard=1/2') == 'shard 1/2 has nothing to run\n'
+    assert 'seed 1 ok' in sim('--protocol=two_phase', '--replay=1', '--shard=0/2')
+    for wrong in ('2/2', '0/0', '1', '/2', 'a/b', '0/2/3'):
+        assert 'from 0 to N-1' in sim(f'--shard={wrong}', status=2)
+
+
+def test_merges_what_shards_claim() -> None:
+    module = nightly_module()
+
+    def merged(name: str, *ends: tuple[str, int | None]) -> dict:
+        state = {'jobs': 1, 'first': 1, 'begun': 0, 'hours': 1, 'parts': {},
+                 'kubernetes': {'image': 'none', 'namespace': None, 'pods': len(ends)}}
+        shards = [module.indexed_job.Shard(index, *end) for index, end in enumerate(ends)]
+        with tempfile.TemporaryDirectory() as out, mock.patch.object(module.indexed_job.Cluster, 'run', return_value=shards):
+            module.Campaign(out, state).run([part for part in module.PARTS if part.name == name])
+        return state['parts'][name]
+    pool = merged('pool', ('pool: 2 seeds, 2 passed', 0), ('FAILED lost | quorate sim pool --seeds 7\npool: 3 seeds, 1 passed', 1))
+    assert (pool['outcome'], pool['figure']) == ('FAILED', 'pool: 5 seeds, 3 passed')
+    assert pool['findings'][0].endswith('--shard 1/2') and pool['findings'][1].endswith('--seeds 7'), pool
+    passes = 'raft: 10 seeds, 10 passed, 0 failed; 9 messages, 0.1 M events in 1 s', 0
+    finds = 'FAILED stale | quorate sim --seeds 7\n' + passes[0], 1
+    for name, ends, outcome in (('raft', [passes, passes], 'ok'), ('raft', [passes, finds], 'FAILED'),
+                                ('raft', [passes, ('', 139)], 'FAILED'), ('raft', [passes, ('', None)], 'unfinished'),
+                                ('leases-beyond', [passes, finds], 'ok'), ('leases-beyond', [passes, passes], 'FAILED'),
+                                ('leases-beyond', [finds, ('', 139)], 'FAILED')):
+        assert merged(name, *ends)['outcome'] == outcome, (name, ends)
+
+
+def nightly_module() -> types.ModuleType:
     loader = importlib.machinery.SourceFileLoader('nightly', NIGHTLY[1])
     module = importlib.util.module_from_spec(importlib.util.spec_from_loader('nightly', loader))
     loader.exec_module(module)
+    return module
+
+
+def test_brings_the_rarest_pairs_together():
+    module = nightly_module()
     kinds = ['clog', 'delay', 'drift', 'kill', 'loss', 'pause', 'transfer']
     matrix = {f'{a}+{b}': 100 for i, a in enumerate(kinds) for b in kinds[i + 1:]}
     matrix |= {'kill+loss': 10, 'drift+kill': 20, 'clog+transfer': 15}
@@ -150,4 +205,5 @@ def test_brings_the_rarest_pairs_together():
 
 
 sys.exit(run([test_sweeps_and_reports, test_names_a_class_for_every_fault, test_goes_on_where_it_was_interrupted,
-              test_fails_where_a_part_does, test_a_simulator_that_dies_is_a_failure, test_brings_the_rarest_pairs_together]))
+              test_fails_where_a_part_does, test_a_simulator_that_dies_is_a_failure, test_brings_the_rarest_pairs_together,
+              test_shards_make_each_run_once, test_merges_what_shards_claim]))
