@@ -1,4 +1,4 @@
 quorate_library(client SOURCES client.cc connection.cc connection_calls.cc endpoint.cc histogram.cc load.cc loop.cc process_usage.cc
-                               status.cc workload.cc zookeeper.cc
+                               scout.cc status.cc workload.cc zookeeper.cc
                 DEPENDS quorate_core quorate_etcd_proto quorate_znode_model quorate_net quorate_tls Boost::boost PkgConfig::nghttp2 Threads::Threads)
-quorate_test(client SOURCES client_test.cc fake_server.cc histogram_test.cc wire_test.cc DEPENDS quorate_client)
+quorate_test(client SOURCES client_test.cc fake_server.cc histogram_test.cc scout_test.cc wire_test.cc DEPENDS quorate_client)

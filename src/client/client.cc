@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "client/frame.h"
+#include "client/scout.h"
 
 namespace quorate::client {
 namespace {
@@ -55,7 +56,10 @@ std::expected<std::string, Status> RawStream::read(Time deadline) {
   return std::unexpected(Status{Code::deadline_exceeded, "no answer in time"});
 }
 
-Client::Client(Options options) : options_(std::move(options)) {}
+Client::Client(Options options) : options_(std::move(options)) {
+  if (options_.balance_every.count() > 0 && options_.endpoints.size() > 1)
+    scout_ = std::make_shared<Scout>(loop_, options_);
+}
 
 bool Client::prove() {
   if (!options_.prove) return false;
@@ -77,7 +81,11 @@ void Client::next_endpoint() {
 
 // Connects to the current endpoint, or else to the others in turn, once round.
 Status Client::connect(Time deadline) {
-  if (connection_ && connection_->open()) return {};
+  if (connection_ && connection_->open()) {
+    const auto better = scout_ ? scout_->advise(connection_, current_) : std::nullopt;
+    if (!better) return {};
+    current_ = *better;
+  }
   Status last;
   for (std::size_t tried = 0; tried < options_.endpoints.size(); ++tried) {
     std::optional<Status> result;

@@ -38,7 +38,12 @@ struct Options {
   // Proves anew who calls: what it gives takes the place of the same in `metadata`. A token ends when nobody
   // used it for a while, when its server ends, and when users change.
   std::function<std::expected<Metadata, Status>()> prove{};
+  // Above zero, a Client asks so often for the figures of `quorate nodes`, and moves towards the live
+  // endpoint with the least load. It stays where there is no pool, or it may not ask. Open streams stay too.
+  std::chrono::nanoseconds balance_every{};
 };
+
+class Scout;
 
 // An open stream. Messages wait in memory only until the next read: while nobody reads, nothing is received.
 class RawStream : private CallHandler {
@@ -143,6 +148,7 @@ class Client {
   std::size_t current_ = 0;
   std::shared_ptr<Connection> connection_;
   Time proven_ = Clock::now();  // that the server knew who calls
+  std::shared_ptr<Scout> scout_;
 };
 
 }  // namespace quorate::client
