@@ -7,6 +7,14 @@
 #include "node/keyspace.h"
 
 namespace quorate::eventual {
+namespace {
+
+// The log ignores an amendment that comes before the first charter.
+bool is_founded(const Bytes& charter) {
+  return codec::decode<Charter>(charter).value_or(Charter()).version != 0;
+}
+
+}  // namespace
 
 std::optional<Charter> Warden::newer_charter() {
   const Bytes row = site_->group.members()->model().query({});
@@ -23,7 +31,7 @@ void Warden::propose(const Amendment& amendment, std::move_only_function<void(bo
                                    done = std::move(done)](const replica::Outcome<Bytes>& outcome) mutable {
                                     if (alive.expired()) return;
                                     --under_way_;
-                                    if (done) done(outcome.has_value());
+                                    if (done) done(outcome && is_founded(*outcome));
                                   });
 }
 

@@ -80,6 +80,9 @@ class GossipBackend final : public api::redis::Backend {
     if (named == members.end()) return done(std::unexpected("no server has the address " + change.name));
     if (named->voter && std::ranges::count(members, true, &api::redis::Standing::Member::voter) == 1)
       return done(std::unexpected("no voter would be left"));
+    const eventual::Layout& next = group_.site().charter.next;
+    if (next.hosts.size() == 1 && next.find(member_at(named->id)) != nullptr)
+      return done(std::unexpected("no member would be left to hold the keys"));
     group_.leave(member_at(named->id), [done = std::move(done)](bool taken) {
       taken ? done({})
             : done(std::unexpected("a change of the ring needs a majority of the voters; try again"));

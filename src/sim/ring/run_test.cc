@@ -146,6 +146,19 @@ TEST(Ring, AMoveWaitsForTheOnlyCopy) {
   EXPECT_EQ(ring.ask(1, {"dbsize"}), ":30\r\n");
 }
 
+TEST(Ring, ARemovalBeforeTheFirstElectionIsDoneOrRefused) {
+  Scene ring({.round_time = {}}, Rng(1));
+  Resident& first = *ring.residents[0];
+  std::optional<bool> taken;
+  while (taken != true) {
+    taken.reset();
+    first.group().leave(NodeId(3), [&](bool its) { taken = its; });
+    first.machine.settle();
+    ASSERT_TRUE(ring.run_until([&] { return taken.has_value(); }, 60s) && ring.kernel.now < Moment(60s));
+  }
+  EXPECT_TRUE(ring.run_until([&] { return first.site().charter.had(NodeId(3)); }, 60s));
+}
+
 TEST(Ring, TheLaterStringWinsWhateverAThirdClockShows) {
   Trial ring;
   ring.at(3).clock_error = 1000h;
