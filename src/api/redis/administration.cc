@@ -48,16 +48,18 @@ void Conversation::administer(Words words) {
   if (words.size() == 2 && is(words[1], "members"))
     return reply_.verbatim(members_text(port_.backend.standing()));
   if (words.size() == 2 && is(words[1], "snapshot")) return backup_ ? send_backup() : begin_backup();
-  if ((words.size() == 2 || words.size() == 4) && is(words[1], "quorum")) return quorum(words);
+  if ((words.size() == 2 || words.size() == 4 || words.size() == 5) && is(words[1], "quorum"))
+    return quorum(words);
   for (const auto& [name, kind] :
        {std::pair("learner", Change::Kind::learner), std::pair("voter", Change::Kind::voter),
         std::pair("remove", Change::Kind::remove), std::pair("protocol", Change::Kind::protocol)}) {
     if (words.size() == 3 && is(words[1], name) && !words[2].empty())
       return ask_for({kind, std::string(words[2])});
   }
-  no_subcommand(words,
-                "QUORATE MEMBERS, LEARNER address, VOTER address, REMOVE address, PROTOCOL name, QUORUM [r "
-                "w] and SNAPSHOT");
+  no_subcommand(
+      words,
+      "QUORATE MEMBERS, LEARNER address, VOTER address, REMOVE address, PROTOCOL name, QUORUM [[n] r "
+      "w] and SNAPSHOT");
 }
 
 void Conversation::quorum(Words words) {
@@ -70,8 +72,14 @@ void Conversation::quorum(Words words) {
       reply_.count(each);
     return;
   }
-  const std::int64_t r = models::redis::integer_of(words[2]).value_or(0);
-  const std::int64_t w = models::redis::integer_of(words[3]).value_or(0);
+  if (words.size() == 5 && models::redis::integer_of(words[2]).value_or(0) != standing.n) {
+    return reply_.error(fmt::format(
+        "ERR N is {} for every connection, because it decides where a key lives. Change options.n "
+        "of the keyspace, or ask fewer owners with R and W",
+        standing.n));
+  }
+  const std::int64_t r = models::redis::integer_of(words[words.size() - 2]).value_or(0);
+  const std::int64_t w = models::redis::integer_of(words[words.size() - 1]).value_or(0);
   if (std::min(r, w) < 1 || std::max(r, w) > standing.n)
     return reply_.error(fmt::format("ERR R and W must be numbers from 1 to N, which is {}", standing.n));
   r_ = static_cast<std::uint8_t>(r);
