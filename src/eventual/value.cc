@@ -18,6 +18,10 @@ __extension__ using Total = unsigned __int128;
 
 auto identity(const Cell& cell) { return std::tuple(cell.kind, cell.name.view(), cell.writer, cell.run); }
 bool in_front(const Cell& a, const Cell& b) { return identity(a) < identity(b); }
+bool is_malformed(const Cell& cell) {
+  return cell.kind != Kind::field && cell.kind != Kind::member &&
+         (cell.kind > Kind::expiry || !cell.name.empty());
+}
 bool is_later(const Cell& a, const Cell* b) {
   return b == nullptr || std::tie(a.time, a.writer) > std::tie(b->time, b->writer);
 }
@@ -75,7 +79,7 @@ std::optional<Value> value_in(const Bytes& row) {
   auto value = codec::decode<Value>(row);
   const auto unordered = [](const Cell& a, const Cell& b) { return !in_front(a, b); };
   if (!value || std::ranges::adjacent_find(*value, unordered) != value->end() ||
-      std::ranges::any_of(*value, [](const Cell& cell) { return cell.kind > Kind::expiry; }))
+      std::ranges::any_of(*value, is_malformed))
     return std::nullopt;
   return *std::move(value);
 }

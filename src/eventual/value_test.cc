@@ -90,5 +90,12 @@ TEST(HybridClock, FollowsOthersOnlyWithinItsDrift) {
   EXPECT_EQ(clock.tick(500), 600U) << "its own clock was put right";
 }
 
+TEST(Value, AStringOrATimeToLiveHasNoName) {
+  for (const Kind kind : {Kind::string, Kind::expiry}) {
+    EXPECT_TRUE(value_in(row_of({Cell{.kind = kind, .serial = 1}})));
+    EXPECT_FALSE(value_in(row_of({Cell{.kind = kind, .name = Bytes::literal("x"), .serial = 1}})));
+  }
+}
+
 }  // namespace
 }  // namespace quorate::eventual

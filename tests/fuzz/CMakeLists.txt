@@ -3,11 +3,12 @@
 set(targets agreement backup client codec config frame gateway grpc http log model replica schedule snapshot state text
             tls wal yaml)
 list(APPEND targets signed_batch receipt)
-list(APPEND targets check_answer dns service_file resp ethereum_transaction evm)
+list(APPEND targets check_answer dns service_file resp ethereum_transaction evm chain ring)
 set(libraries
   quorate_registry quorate_standalone quorate_replica quorate_net quorate_http quorate_etcd_api quorate_etcd_model quorate_verbs
   quorate_server_config quorate_storage quorate_client quorate_tls tls_authority)
-list(APPEND libraries quorate_consul_checks quorate_consul_files quorate_dns resolv quorate_redis_api quorate_ethereum_api)
+list(APPEND libraries quorate_consul_checks quorate_consul_files quorate_dns resolv quorate_redis_api quorate_ethereum_api quorate_ledger_sim
+  quorate_ring_sim)
 # Certificates for the fuzzer of TLS material, as the tests make them.
 add_library(tls_authority STATIC EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/src/tls/testing/authority.cc)
 target_link_libraries(tls_authority PUBLIC quorate_tls)
