@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
 """A keyspace by gossip, as Redis's clients and its operators meet it."""
+import json
 import os
 import shutil
 import signal
+import subprocess
 import sys
 import tempfile
 import urllib.request
@@ -11,13 +13,15 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
+from certificates import Folder
 from cluster import QUORATE, ROOT, alive, free_port, run, wait_for
-from pool import PATIENT, Pool
+from pool import PATIENT, REMOVED, Pool
 from resp import Client, Node, Refused, dev_cluster, tool
 
 import redis  # isort: skip
 
 GOSSIP = 'protocol = "gossip"\n' + PATIENT
+MARK = b'a mark in the log'
 
 
 @contextmanager
@@ -145,6 +149,126 @@ def a_lost_state_comes_back_and_a_backup_is_restored() -> None:
         assert 'neither can become the other' in tool(*fails, 'serve', '--config', nodes[0].config)
 
 
+def has_keys(port: int, keys: int) -> bool:
+    return bool(Client(port)('mget', *(f'key:{i}' for i in range(keys))) == [str(i) for i in range(keys)])
+
+
+def a_password_and_tls_guard_every_node() -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        files = Folder(folder)
+        files.authority('ca')
+        files.certificate('node', 'ca')
+        Path(folder, 'password').write_text('secret\n')
+        nodes = founders(folder, 2, f'[keyspace.redis]\npassword_file = "{folder}/password"\n'
+                                    f'[keyspace.tls]\ncertificate = "{folder}/node.pem"\nkey = "{folder}/node.key"\n')
+        first, second = (('redis-cli', '-p', node.port, '--tls', '--cacert', files.file('ca.pem'), '--no-auth-warning') for node in nodes)
+        with running(nodes):
+            for line in ('get k', 'set k v', 'quorate quorum 1 1', 'quorate members', 'quorate snapshot'):
+                assert 'NOAUTH' in tool(*first, *line.split()), line
+            assert 'WRONGPASS' in tool(*second, 'auth', 'other')
+            tool('redis-cli', '-p', nodes[0].port, 'ping', code=1)
+            wait_for('a write', lambda: tool(*first, '-a', 'secret', 'set', 'k', 'v') == 'OK\n')
+            assert tool(*second, '-a', 'secret', '-3', 'get', 'k') == 'v\n'
+
+
+def n_changes_for_the_keyspace_and_not_for_a_connection() -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        nodes = founders(folder, 3, 'options.n = 1')
+        for before, n in ((1, 1), (1, 3), (3, 2)):
+            for node in nodes:
+                node.config.write_text(node.config.read_text().replace(f'options.n = {before}', f'options.n = {n}'))
+            with running(nodes):
+                if n == 1:
+                    fill(nodes[0].port, 60)
+                wait_for(f'{n} copies', lambda: sum(figures(nodes, 'rows')) == 60 * n and not any(figures(nodes, 'ring_moving')), 90)
+                client = Client(nodes[1].port)
+                assert client('quorate', 'quorum') == [n, n // 2 + 1, n // 2 + 1] and has_keys(nodes[2].port, 60)
+                if n == 2:
+                    assert [client('quorate', 'quorum', 2, 1, 2), client('quorate', 'quorum')] == ['OK', [2, 1, 2]]
+                    assert 'options.n' in client.refusal('quorate', 'quorum', 1, 1, 1) and client('quorate', 'quorum') == [2, 1, 2]
+
+
+def a_dead_member_is_removed() -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        *others, dead = founders(folder, 3, 'options.n = 2')
+        with running(others):
+            with dead:
+                fill(dead.port, 60)
+                wait_for('two copies', lambda: sum(figures([*others, dead], 'rows')) == 120, 60)
+            client = Client(others[0].port)
+            wait_for('the charter in its log', lambda: min(figures(others, 'applied')) > 1)
+            assert client('set', 'brief', 'v') == 'OK' and client('del', 'brief') == 1
+            wait_for('a removal', lambda: client('quorate', 'remove', f'127.0.0.1:{dead.peer}'))
+            wait_for('its end as a member', lambda: f':{dead.peer} ' not in client('quorate', 'members'), 90, 0.3)
+            wait_for('all keys at both, and no tombstone', lambda: figures(others, 'rows') == [60, 60], 90, 0.3)
+            assert has_keys(others[1].port, 60) and ends(dead)[0] == REMOVED
+
+
+def ends(node: Node) -> tuple[int, str]:
+    """Starts a node that must stop by itself. Gives its exit status and its log."""
+    done = subprocess.run([QUORATE, 'serve', '--config', node.config], capture_output=True, text=True, timeout=90)
+    return done.returncode, done.stdout + done.stderr
+
+
+def damage(segment: Path) -> None:
+    """Spoils a batch that holds no record (docs/design/formats.md). A node that may have lost a vote does not start."""
+    content = segment.read_bytes()
+    batch = next(each for each in content.split(b'WABT')[1:] if MARK in each and each[41] & 1)
+    segment.write_bytes(content.replace(batch, batch.replace(MARK, MARK.upper())))
+
+
+def a_damaged_log_is_mended_and_an_old_copy_stops() -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        *others, third = nodes = founders(folder, 3)
+        data = Path(folder, 'n3')
+        with running(others):
+            with third:
+                client = Client(third.port)
+                wait_for('a term on its disk', lambda: int(client.info()['applied']) > 1)
+                assert client('quorate', 'quorum', 3, 3) == 'OK'
+                for count in range(1, 21):
+                    assert [client('set', 'doomed', MARK), client('incr', 'count')] == ['OK', count]
+                third.process.kill()  # an orderly end would flush the state, and the log would not be needed
+                third.process.wait()
+                shutil.copytree(data, folder + '/old')
+                damage(max(data.glob('log/wal-*')))
+                third.__enter__()
+                assert 'REPAIR' in third.log.read_text()
+                client = Client(third.port)
+                assert [client('incr', 'count'), client('get', 'doomed')] == [21, MARK.decode()]
+                wait_for('its data', lambda: figures(nodes, 'whole') == [1] * 3 and figures(nodes, 'rows') == [2] * 3, 60)
+                assert client('del', 'doomed') == 1
+                wait_for('no tombstone', lambda: figures(nodes, 'rows') == [1] * 3, 90, 0.3)
+            shutil.rmtree(data)
+            os.rename(folder + '/old', data)
+            status, log = ends(third)
+            assert status != 0 and 'is an old copy' in log, log
+            assert Client(others[0].port)('mget', 'doomed', 'count') == [None, '21'] and figures(others, 'rows') == [1, 1]
+
+
+def a_pool_counts_its_requests_and_saves_it() -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        with Pool(folder + '/old') as pool:
+            port = pool.create('carts', '--model', 'redis', '--protocol', 'gossip', '--set', 'options.n=2')
+            wait_for('a write', lambda: Client(port)('set', 'first', 'v'))
+            fill(port, 60)
+            client = Client(port, pool['n2'].host)
+
+            def n2_has_most() -> bool:
+                client.send(*[('get', 'first')] * 100)
+                assert [client.reply() for _ in range(100)] == ['v'] * 100
+                rates = {node['name']: int(node.get('requests_a_second', 0)) for node in json.loads(pool.do('nodes', '--json'))['nodes']}
+                return rates['n2'] > 10 + 2 * max(rates['n1'], rates['n3'])
+            wait_for('the load of n2', n2_has_most, 60)
+            assert '2 keyspaces saved' in pool.do('snapshot', 'save', '--all', folder + '/backup')
+        new = Pool(folder + '/new')
+        for node in new.nodes.values():
+            tool(QUORATE, 'snapshot', 'restore', folder + '/backup', '--config', node.data + '.toml')
+        with new:
+            wait_for('its keys', lambda: has_keys(port, 60), 60)
+            assert Client(port)('quorate', 'quorum') == [2, 2, 2]
+
+
 def a_pool_places_and_moves_it() -> None:
     with tempfile.TemporaryDirectory() as folder, Pool(folder) as pool:
         port = pool.create('carts', '--model', 'redis', '--protocol', 'gossip', '--replicas', '2', '--set', 'options.n=1')
@@ -165,5 +289,8 @@ def both_sides_of_cap_are_shown() -> None:
 
 if __name__ == '__main__':
     tests = [clients_work_and_one_node_of_three_takes_writes, a_member_joins_and_another_leaves_while_it_serves,
-             a_lost_state_comes_back_and_a_backup_is_restored, a_pool_places_and_moves_it, both_sides_of_cap_are_shown]
+             a_lost_state_comes_back_and_a_backup_is_restored, a_password_and_tls_guard_every_node,
+             n_changes_for_the_keyspace_and_not_for_a_connection, a_dead_member_is_removed,
+             a_damaged_log_is_mended_and_an_old_copy_stops, a_pool_counts_its_requests_and_saves_it,
+             a_pool_places_and_moves_it, both_sides_of_cap_are_shown]
     sys.exit(run([test for test in tests if all(word in test.__name__ for word in sys.argv[1:])]))
