@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"log"
 	"math/rand"
+	"net"
 	"os"
 	"sort"
 	"strconv"
@@ -50,6 +51,10 @@ func ofRedis(addresses []string, clients int) operation {
 func ofCassandra(addresses []string) operation {
 	cluster := gocql.NewCluster(addresses...)
 	cluster.Consistency, cluster.Timeout, cluster.ConnectTimeout = gocql.Quorum, time.Minute, time.Minute
+	_, port, err := net.SplitHostPort(addresses[0])
+	must(err)
+	cluster.Port, err = strconv.Atoi(port) // of the nodes that it learns of
+	must(err)
 	session, err := cluster.CreateSession()
 	must(err)
 	must(session.Query("CREATE KEYSPACE IF NOT EXISTS b WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}").Exec())
