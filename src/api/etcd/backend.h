@@ -10,6 +10,7 @@
 
 #include "core/node_info.h"
 #include "models/etcd/etcd_model.h"
+#include "replica/far/level.h"
 #include "replica/replica.h"
 #include "storage/engine.h"
 
@@ -31,6 +32,11 @@ class Backend {
 
   virtual void propose(Bytes command, replica::Done done) = 0;
   virtual void read(replicated_log::ReadMode mode, replica::ReadDone done) = 0;
+  // Weaker reads (levels.h).
+  [[nodiscard]] virtual replica::ReadLevel usual_level() const { return {}; }
+  virtual void read_at(const replica::ReadLevel& /*level*/, replica::ReadDone done) {
+    read(replicated_log::ReadMode::quorum, std::move(done));
+  }
   // From `base` to `members`; change_pending if others than `base` are in force.
   virtual void reconfigure(std::vector<Member> base, std::vector<Member> members, replica::Done done) = 0;
   virtual void transfer(NodeId to, replica::Done done) = 0;

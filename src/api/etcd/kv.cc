@@ -5,6 +5,7 @@
 #include <boost/asio/post.hpp>
 
 #include "api/etcd/large_answers.h"
+#include "api/etcd/levels.h"
 #include "api/etcd/physical.h"
 #include "models/etcd/wire.h"
 
@@ -202,10 +203,9 @@ void KvService::range(CallPtr call, const Message& message) {
   auto request = std::make_unique<pb::RangeRequest>();
   if (!parse(*call, message, *request)) return;
   if (Status bad = validate(*request); !bad.ok()) return call->finish(std::move(bad));
-  if (request->serializable()) return range_now(call, *request);
-  core_.linearizable(std::move(call), [this, request = std::move(request)](const CallPtr& ready) {
-    range_now(ready, *request);
-  });
+  if (request->serializable() && named_level(*call).empty()) return range_now(call, *request);
+  at_its_level(core_, std::move(call),
+               [this, request = std::move(request)](const CallPtr& ready) { range_now(ready, *request); });
 }
 
 void KvService::range_now(const CallPtr& call, const pb::RangeRequest& request) {
@@ -237,9 +237,9 @@ void KvService::range_stream(CallPtr call, const Message& message) {
     };
     core_.shards() != nullptr ? core_.shards()->read(wanted, attach) : attach(std::nullopt);
   };
-  if (request.serializable()) return start(call, request);
-  core_.linearizable(std::move(call),
-                     [start, request = std::move(request)](const CallPtr& ready) { start(ready, request); });
+  if (request.serializable() && named_level(*call).empty()) return start(call, request);
+  at_its_level(core_, std::move(call),
+               [start, request = std::move(request)](const CallPtr& ready) { start(ready, request); });
 }
 
 void KvService::put(CallPtr call, Message message) {
@@ -273,10 +273,9 @@ void KvService::txn(CallPtr call, Message message) {
     forget_values(request);
     return write(std::move(call), Op::txn, std::move(message), std::move(request));
   }
-  if (reading.serializable) return read_txn_now(call, request);
-  core_.linearizable(std::move(call), [this, request = std::move(request)](const CallPtr& ready) {
-    read_txn_now(ready, request);
-  });
+  if (reading.serializable && named_level(*call).empty()) return read_txn_now(call, request);
+  at_its_level(core_, std::move(call),
+               [this, request = std::move(request)](const CallPtr& ready) { read_txn_now(ready, request); });
 }
 
 void KvService::read_txn_now(const CallPtr& call, const pb::TxnRequest& request) {

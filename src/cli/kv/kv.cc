@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cli/kv/kv_options.h"
+#include "cli/kv/level_option.h"
 #include "cli/proof/proof.h"
 #include "cli/text/printers.h"
 #include "cli/verbs.h"
@@ -54,6 +55,7 @@ int get(std::vector<std::string> args) {
 No key found is no error: nothing is printed and the status is 0.)");
   GetOptions options;
   options.define(command.app());
+  LevelOption level(command);
   return command.run(std::move(args), [&] {
     const auto request = options.request();
     if (options.print_value_only && command.format() != Format::simple) {
@@ -61,7 +63,7 @@ No key found is no error: nothing is printed and the status is 0.)");
     }
     const Style style{command.format(), command.hex(), options.print_value_only, options.count_only};
     // etcdctl prints nothing for a count in the simple format; a count that was asked for is worth a line.
-    print(show(expect(command.connect()->call(client::rpc::range, request)), style));
+    print(show(expect(level.connect()->call(client::rpc::range, request)), style));
     return kOk;
   });
 }
