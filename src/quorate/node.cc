@@ -22,6 +22,7 @@ replica::Done completing(Reply<void> reply) {
 }
 
 Result<std::string> ask_model(runtime::Keyspace& keyspace, std::string query) {
+  if (keyspace.replica().far().witness) return invalid("a witness has no state to read");
   try {
     return keyspace.model().query(Bytes::adopt(std::move(query))).str();
   } catch (...) {
@@ -127,6 +128,7 @@ std::future<Result<std::string>> Node::propose_async(std::string command) {
   auto work = [error, bytes = Bytes::adopt(std::move(command))](runtime::Keyspace& keyspace,
                                                                 Reply<std::string> reply) {
     if (error) return reply.set(std::unexpected(*error));
+    if (keyspace.replica().far().witness) return reply.set(invalid("a witness takes no commands"));
     auto done = [reply = std::move(reply)](const replica::Outcome<Bytes>& result) mutable {
       result ? reply.set(result->str()) : reply.fail(result.error());
     };
@@ -151,6 +153,15 @@ std::future<Result<std::string>> Node::read_from_async(std::uint64_t index, std:
   auto work = [index, query = std::move(query)](runtime::Keyspace& keyspace,
                                                 Reply<std::string> reply) mutable {
     keyspace.read_from(Index(index), answering(keyspace, std::move(query), std::move(reply)));
+  };
+  return running_->submit<std::string>(std::move(work));
+}
+
+std::future<Result<std::string>> Node::read_stale_async(std::chrono::milliseconds stale, std::string query) {
+  auto work = [stale, query = std::move(query)](runtime::Keyspace& keyspace,
+                                                Reply<std::string> reply) mutable {
+    if (stale < 0ms || stale > 1h) return reply.set(invalid("stale must be between 0 and 1 hour"));
+    keyspace.read_stale(stale, answering(keyspace, std::move(query), std::move(reply)));
   };
   return running_->submit<std::string>(std::move(work));
 }

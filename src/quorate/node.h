@@ -66,6 +66,14 @@ struct NodeOptions {
   std::string certificate_file = {};  // of this node, valid for the host in its address
   std::string key_file = {};          // the private key of that certificate, without a password
   std::string ca_file = {};           // the authority that signs the certificates of all nodes
+  // For nodes that are far apart (docs/guide/far-apart.md).
+  // Time-outs follow the links, and `election_timeout` is their least. The leader moves to the writers.
+  bool adaptive = false;
+  std::string region = {};     // a label. With it the leader moves to the writers, too
+  std::uint32_t priority = 0;  // the node with the highest one leads
+  // It votes, keeps no state and never keeps the lead. Commands and reads at it are `invalid`. It needs
+  // "raft", "multi_paxos" or "zab".
+  bool witness = false;
 };
 
 enum class Consistency : std::uint8_t {
@@ -125,6 +133,13 @@ class Node {
     return read_from_async(index, std::move(query)).get();
   }
   std::future<Result<std::string>> read_from_async(std::uint64_t index, std::string query);
+
+  // Sees every command that finished `stale` before the call, or earlier. It mostly needs no other node. It
+  // rests on the speeds of the clocks, as Consistency::lease does.
+  [[nodiscard]] Result<std::string> read_stale(std::chrono::milliseconds stale, std::string query) {
+    return read_stale_async(stale, std::move(query)).get();
+  }
+  std::future<Result<std::string>> read_stale_async(std::chrono::milliseconds stale, std::string query);
 
   // Asks no other node. If this node has stopped by itself, as after a disk failure, the error says why.
   [[nodiscard]] Result<NodeStatus> status() { return status_async().get(); }

@@ -96,6 +96,8 @@ std::expected<runtime::NodeConfig, std::string> config_of(const NodeOptions& opt
   if ((*protocol)->faults == FaultModel::byzantine && options.join)
     return std::unexpected("join needs a protocol for crashes; with " + options.protocol +
                            " the members are fixed");
+  if (options.witness && !(*protocol)->can.lease_reads)
+    return std::unexpected("a witness can not run " + options.protocol);
   auto config = without_keyspaces(options);
   if (!config) return config;
   auto& keyspace = config->keyspaces.emplace_back();
@@ -105,6 +107,12 @@ std::expected<runtime::NodeConfig, std::string> config_of(const NodeOptions& opt
   keyspace.settings.election_timeout = options.election_timeout;
   keyspace.settings.heartbeat = options.election_timeout / 5;
   keyspace.replica.request_timeout = options.request_timeout;
+  keyspace.replica.far = {.sounds = true,
+                          .adapts = options.adaptive,
+                          .name = std::to_string(options.id),
+                          .region = options.region,
+                          .priority = options.priority,
+                          .witness = options.witness};
   return config;
 }
 
