@@ -58,10 +58,10 @@ Replica::Replica(Config config, Host& host, std::unique_ptr<rl::Protocol> protoc
       guard_(common_, runner_, flushes_, commands_, reads_, snapshots_),
       certifier_(std::make_unique<Certifier>(common_, commands_)),
       clerk_(std::make_unique<Clerk>(common_, std::bind_front(&Replica::take, this))),
-      pilot_(
-          std::make_unique<Pilot>(common_, runner_, reads_, snapshots_, [this](Env& env, const auto& next) {
-            change_protocol(env, next, [](const Outcome<Generation>&) {});
-          })) {}
+      pilot_(std::make_unique<Pilot>(common_, runner_, flushes_, reads_, snapshots_,
+                                     [this](Env& env, const auto& next) {
+                                       change_protocol(env, next, [](const Outcome<Generation>&) {});
+                                     })) {}
 
 Replica::Replica(Config config, Host& host, Recovered recovered, storage::EngineHome& home,
                  std::unique_ptr<storage::Engine> live, std::unique_ptr<models::Model> model)

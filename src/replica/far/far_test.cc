@@ -132,5 +132,19 @@ TEST(Tails, AreKeptForWhoLacksThemUpToTheBound) {
   EXPECT_EQ(tail.release(Index(4)).value().index, Index(5));
 }
 
+TEST(Tails, AreNotGivenUpWholeAfterAStart) {
+  Tail tail(1000);
+  Entry entry;
+  entry.payload = Bytes::adopt(std::string(268, 'x'));
+  for (int replayed = 0; replayed < 3; ++replayed) tail.committed(entry);
+  SnapshotMeta state;
+  state.index = Index(5);
+  tail.flushed(state);
+  tail.committed(entry);
+  EXPECT_FALSE(tail.release(Index(4)));
+  tail.committed(entry);
+  EXPECT_TRUE(tail.release(Index(4)));
+}
+
 }  // namespace
 }  // namespace quorate::replica

@@ -5,9 +5,10 @@
 
 namespace quorate::replica {
 
-Pilot::Pilot(Common& common, Runner& runner, Reads& reads, Snapshots& snapshots,
+Pilot::Pilot(Common& common, Runner& runner, Flushes& flushes, Reads& reads, Snapshots& snapshots,
              ChangeProtocol change_protocol)
     : common_(common),
+      flushes_(flushes),
       snapshots_(snapshots),
       change_protocol_(std::move(change_protocol)),
       soundings_(common),
@@ -47,7 +48,7 @@ void Pilot::tick(Env& env) {
                                                             });
   pacer_.tick(env, disk_.typical(), leases_wanted);
   sound(env);
-  cut_tail(env);
+  common_.config.far.witness ? cut_tail(env) : reach_tails();
   common_.leads() ? lead(env) : chooser_.forget();
 }
 
@@ -126,6 +127,16 @@ void Pilot::cut_tail(Env& env) {
     all_have = std::min(all_have, link != nullptr ? link->last.station.applied : Index());
   }
   if (auto cut = tail_.release(all_have)) snapshots_.durable(env, *std::move(cut));
+}
+
+// A witness that was sent a state has no entries in front of it. After a restart this member must not need
+// them.
+void Pilot::reach_tails() {
+  for (const auto& [member, link] : soundings_.links()) {
+    const Station& its = link.last.station;
+    if (its.witness && its.applied > flushes_.upto() && its.applied <= common_.state.applied().index)
+      flushes_.checkpoint();
+  }
 }
 
 void Pilot::read_stale(const Env& env, Duration stale, ReadDone done) {

@@ -13,6 +13,7 @@
 #include "replica/far/soundings.h"
 #include "replica/far/tail.h"
 #include "replica/far/vouches.h"
+#include "replica/flushes.h"
 #include "replica/reads.h"
 #include "replica/runner.h"
 #include "replica/snapshots.h"
@@ -22,7 +23,8 @@ namespace quorate::replica {
 class Pilot {
  public:
   using ChangeProtocol = std::function<void(Env&, const std::string&)>;
-  Pilot(Common& common, Runner& runner, Reads& reads, Snapshots& snapshots, ChangeProtocol change_protocol);
+  Pilot(Common& common, Runner& runner, Flushes& flushes, Reads& reads, Snapshots& snapshots,
+        ChangeProtocol change_protocol);
 
   void start(Env& env);
   [[nodiscard]] bool timer(Env& env, TimerId id);  // false: it is none of its own
@@ -55,8 +57,10 @@ class Pilot {
   void sound(const Env& env, NodeId only = {});
   void lead(Env& env);
   void cut_tail(Env& env);
+  void reach_tails();
 
   Common& common_;
+  Flushes& flushes_;
   Snapshots& snapshots_;
   ChangeProtocol change_protocol_;
   Soundings soundings_;

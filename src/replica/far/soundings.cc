@@ -97,8 +97,9 @@ void Soundings::send(const Env& env, const Sounding& told, NodeId only) {
     sounding.echo = echo(link, env.now);
     // A witness keeps its log from there. After a restart a member may have to learn anew what it had
     // applied.
-    sounding.station.applied =
-        link.counted == 0 || link.last.station.witness ? common_.lineage.cut() : told.station.applied;
+    sounding.station.applied = link.counted == 0 || link.last.station.witness || told.station.witness
+                                   ? common_.lineage.cut()
+                                   : told.station.applied;
     common_.host.send(member.id, codec::encode(frame));  // never packed: the other may be of any release
     // The first ones come in a row, so that a narrow link is known before it is loaded.
     const bool weighs = link.counted <= 2 * enough_widths || link.sent % ballast_every == 0;
@@ -160,6 +161,7 @@ void Soundings::tell_common(Instant now) {
     if (common_.lineage.byzantine()) continue;
     common_.narrow.insert(member);
     if (!common_.leads() && member != common_.leader) continue;  // no batches go there
+    if (!common_.membership.votes(member)) continue;             // a learner must not slow the writes of all
     const std::size_t batch = there->bytes_a_second / static_cast<std::uint64_t>(1s / a_batch_takes);
     common_.narrow_batch_bytes = std::min(common_.narrow_batch_bytes, std::max(batch, smallest_batch));
   }

@@ -21,7 +21,7 @@ class Tail {
   // Where the log may be cut now. A member that lacks more than the bound needs a state from a full member.
   [[nodiscard]] std::optional<SnapshotMeta> release(Index all_have) {
     std::optional<SnapshotMeta> cut;
-    while (!held_.empty() && (held_.front().first.index <= all_have || bytes_ - cut_bytes_ >= most_bytes_)) {
+    while (!held_.empty() && (held_.front().first.index <= all_have || overflows(held_.front().second))) {
       cut = std::move(held_.front().first);
       cut_bytes_ = held_.front().second;
       held_.pop_front();
@@ -33,6 +33,13 @@ class Tail {
   }
 
  private:
+  // After a start the first mark stands at the end of the whole tail. A cut there at once would leave
+  // nothing.
+  [[nodiscard]] bool overflows(std::uint64_t mark) const {
+    const std::uint64_t held = bytes_ - cut_bytes_;
+    return held >= most_bytes_ && (bytes_ - mark >= most_bytes_ / 2 || held >= 2 * most_bytes_);
+  }
+
   std::uint64_t most_bytes_;
   std::uint64_t bytes_ = 0;
   std::uint64_t cut_bytes_ = 0;                              // of those
