@@ -7,6 +7,7 @@
 #include "core/codec.h"
 #include "core/id_text.h"
 #include "node/node.h"
+#include "node/probe.h"
 
 namespace quorate::node {
 namespace {
@@ -66,6 +67,7 @@ void Keyspace::enter(F&& call) {
   inside_ = true;
   Env env = lane_.io().env();
   call(env);
+  if (probe_ && probe_->records) probe_->stepped();
   inside_ = false;
 }
 
@@ -132,6 +134,7 @@ void Keyspace::receive(NodeId from, const Bytes& frame) {
     });
   }
   if (asleep() && leader() == self() && nap_->slept() > settings().election_timeout / 3) wake();
+  if (probe_ && probe_->records) probe_->received(from, frame);
   enter([this, from, frame](Env& env) { replica_->receive(env, from, frame); });
 }
 
@@ -147,6 +150,7 @@ void Keyspace::timer(TimerId id) {
 
 void Keyspace::persisted(Ticket upto) {
   if (log_watcher_ != nullptr) log_watcher_->durable(upto);
+  if (probe_ && probe_->records) probe_->persisted(upto);
   enter([this, upto](Env& env) { replica_->persisted(env, upto); });
 }
 
@@ -162,6 +166,7 @@ void Keyspace::checkpoint() {
 void Keyspace::propose(Bytes command, replica::Done done, std::uint64_t stream) {
   asked(command.size());
   enter([this, command = std::move(command), done = lane_.back(std::move(done)), stream](Env& env) mutable {
+    if (probe_) probe_->proposing(command, done);
     replica_->propose(env, std::move(command), std::move(done), stream);
   });
 }
@@ -174,7 +179,9 @@ void Keyspace::read(replicated_log::ReadMode mode, replica::ReadDone done) {
     lane_.tell_if_busy();
   };
   enter([this, mode, answer = std::move(answer)](Env& env) mutable {
-    replica_->read(env, mode, std::move(answer));
+    replica::ReadDone timed = std::move(answer);
+    if (probe_) probe_->reading(timed);
+    replica_->read(env, mode, std::move(timed));
   });
 }
 
@@ -264,6 +271,7 @@ void Keyspace::close() {
 
 void Keyspace::send(NodeId to, Bytes frame) {
   if (to == self()) return;
+  if (probe_ && probe_->records) probe_->sent(to, frame);
   wake();
   Seating* seating = node_.seating();
   if (seating != nullptr && (seated() || seating->is_seat(to)))
@@ -280,6 +288,7 @@ void Keyspace::persist(Ticket ticket, std::vector<Write> writes) {
     const auto* append = std::get_if<AppendEntries>(&write);
     if (append != nullptr && log_watcher_ != nullptr) log_watcher_->writing(ticket, *append);
   }
+  if (probe_ && probe_->records) probe_->persisting(ticket, writes);
   lane_.persist(id_, ticket, std::move(writes));
 }
 void Keyspace::applying() {
@@ -346,6 +355,7 @@ void Keyspace::await_flush() {
 }
 
 void Keyspace::halt(const std::string& reason) {
+  if (probe_) probe_->records = false;  // there may be no protocol to look at
   node_.fail(*this, "keyspace '" + config_.name + "': " + reason);
 }
 
@@ -359,6 +369,7 @@ void Keyspace::leader_changed(NodeId leader, Epoch epoch) {
   leader_ = leader;
   epoch_ = epoch;
   if (leader_observer_) leader_observer_();
+  if (probe_) probe_->leader_changed(leader, epoch);
   node_.tap().leader_changed(id_, leader, epoch);
   node_.changed(*this);
   if (leader.none()) return say(Tap::Level::info, fmt::format("no leader, term {}", epoch.value));

@@ -28,6 +28,7 @@
 namespace quorate::node {
 
 class Node;
+class Probe;
 
 class Keyspace final : public Group, private replica::Host {
  public:
@@ -93,7 +94,9 @@ class Keyspace final : public Group, private replica::Host {
     virtual void writing(Ticket ticket, const AppendEntries& append) = 0;
     virtual void durable(Ticket upto) = 0;
   };
-  void watch_log(LogWatcher* watcher) { claimed().log_watcher_ = watcher; }  // null: nobody
+  void watch_log(LogWatcher* watcher) { claimed().log_watcher_ = watcher; }           // null: nobody
+  void attach(std::shared_ptr<Probe> probe) { claimed().probe_ = std::move(probe); }  // see probe.h
+  [[nodiscard]] Probe* probe() const { return claimed().probe_.get(); }
 
   // The limit of a request, and so of a row. Nobody knows before a read whether it meets a large row: where
   // there may be any, this node always says that it is busy (busy.h).
@@ -156,6 +159,7 @@ class Keyspace final : public Group, private replica::Host {
   Lane& lane_;
   KeyspaceConfig config_;
   KeyspaceId id_;
+  std::shared_ptr<Probe> probe_;  // it outlives the completions that the replica holds
   std::unique_ptr<storage::EngineHome> home_;
   Index recovered_end_;
   std::unique_ptr<replica::Replica> replica_;

@@ -338,7 +338,7 @@ void Node::changed(Keyspace& keyspace) {
 void Node::membership_changed(KeyspaceId keyspace, const Membership& membership) {
   if (lanes_.home().foreign())
     return at_home(keyspace, [this, membership](Keyspace& its) { membership_changed(its.id(), membership); });
-  if (keyspaces_.contains(keyspace)) {
+  if (keyspaces_.contains(keyspace) || stateful_.contains(keyspace)) {
     lanes_.gather();
     roster_.note(keyspace, membership);
     roster_.link();

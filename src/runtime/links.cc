@@ -68,6 +68,7 @@ void Links::received(NodeId from, KeyspaceId keyspace, Bytes frame) {
 
 void Links::take(NodeId from, KeyspaceId keyspace, const Bytes& frame) {
   if (std::exchange(unchecked_, false) && peers_.check_keys()) return;  // it may have come by a closed link
+  if (listener_ && keyspace == channel_) return listener_(from, frame);
   node_->receive(from, keyspace, frame);
 }
 
@@ -89,6 +90,7 @@ void Links::connection_changed(NodeId peer, bool connected) {
 // Only nodes of a pool and members of Byzantine keyspaces are held to a key: the others may run release 0.1,
 // which has no keys.
 std::optional<std::string> Links::wrong_key(NodeId peer, const std::string& key, bool dialled) {
+  if (cut_.contains(peer)) return "the link was cut from the dashboard";
   const node::Seating* pool = node_->seating();
   if (const std::string listed = pool != nullptr ? pool->key_of(peer) : ""; !listed.empty() && listed != key)
     return "node " + to_hex(peer) +

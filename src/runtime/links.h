@@ -33,6 +33,17 @@ class Links final : private net::PeersHandler {
   [[nodiscard]] net::Peers& peers() { return peers_; }
   [[nodiscard]] bool is_up(NodeId peer) const { return up_.contains(peer); }
 
+  // The frames of a channel that is no group go to `call`; null: they are dropped again.
+  void tune_in(KeyspaceId channel, std::function<void(NodeId, const Bytes&)> call) {
+    channel_ = channel;
+    listener_ = std::move(call);
+  }
+  // Exactly these peers are hung up on, and refused. For the buttons of `quorate dev`.
+  void cut(std::set<NodeId> peers) {
+    cut_ = std::move(peers);
+    peers_.check_keys();
+  }
+
   // As node::Io has them.
   void send(NodeId to, KeyspaceId group, Bytes frame) { peers_.send(to, group, std::move(frame)); }
   void announce(KeyspaceId channel, const Bytes& word);
@@ -63,6 +74,9 @@ class Links final : private net::PeersHandler {
   node::Node* node_ = nullptr;
   std::shared_ptr<Keys> keys_;
   std::set<NodeId> up_;
+  std::set<NodeId> cut_;
+  KeyspaceId channel_;
+  std::function<void(NodeId, const Bytes&)> listener_;
   bool unchecked_ = false;  // members or their keys have changed since the links were checked
   std::map<NodeId, DelayLine> delays_;
   net::Peers peers_;

@@ -149,6 +149,7 @@ std::vector<NodeId> Node::known_at(const std::vector<std::string>& peer_urls,
   return known;
 }
 
+Links& Node::wiring() { return real_->links(); }
 net::Peers& Node::links() { return real_->links().peers(); }
 boost::asio::io_context& Node::context_of(const Keyspace& keyspace) {
   return Reactor::of(keyspace.lane()).context();

@@ -65,6 +65,7 @@ struct NodeConfig {
 };
 
 class Files;
+class Links;
 class Reactors;
 class RealIo;
 
@@ -83,6 +84,7 @@ class Node final : public node::Node {
   [[nodiscard]] static boost::asio::io_context& context_of(const Keyspace& keyspace);  // for its service
 
   [[nodiscard]] net::Peers& links();  // for questions
+  [[nodiscard]] Links& wiring();      // for the dashboard
   [[nodiscard]] std::vector<net::Peers::PeerStatus> peers() const;
   [[nodiscard]] bool is_linked(NodeId peer) const;  // far cheaper on a side lane
   // The ids that other keyspaces have for whom one reaches there, but for those that this one used up.

@@ -116,6 +116,17 @@ std::expected<std::pair<SnapshotMeta, Restored>, std::string> make_state(const s
   return std::pair(meta, *filled);
 }
 
+std::expected<std::uint64_t, std::string> make_companion(const std::string& path,
+                                                         const RestoreConfig& config) {
+  std::unique_ptr<storage::EngineHome> home = std::make_unique<storage::RocksHome>(path, config.storage);
+  if (config.seat) home = std::make_unique<storage::GrowingHome>(path, config.storage);
+  const auto engine = home->open_live();
+  if (!engine) return std::unexpected(engine.error().what);
+  auto rows = config.fill_companion(**engine);
+  if (auto flushed = (*engine)->flush(); !flushed) return std::unexpected(flushed.error().what);
+  return rows;
+}
+
 // What the log holds of a keyspace at first. By name, so that the order of restores does not matter.
 struct Beginning {
   SnapshotMeta state;
@@ -160,6 +171,7 @@ std::expected<Beginnings, std::string> restored_before(storage::Disk& disk,
   if (!log) return std::unexpected(log.error().what);
   Beginnings before;
   for (const auto& name : *held) {
+    if (name.ends_with(node::companion_suffix)) continue;
     const Recovered& recovered = log->keyspaces[keyspace_id(name)];
     if (!recovered.snapshot || !recovered.log.empty()) return Beginnings();
     Beginning& its = before[name] = {*recovered.snapshot, {SnapshotTaken{*recovered.snapshot}}};
@@ -212,6 +224,11 @@ std::expected<Restored, std::string> make(const fs::path& part, std::span<const 
     if (!state) return std::unexpected(state.error());
     all[config.keyspace] = beginning_of(config, state->first);
     restored = state->second;
+    if (!config.fill_companion) continue;
+    const auto rows =
+        make_companion((part / "state" / state_of(config)).string().append(node::companion_suffix), config);
+    if (!rows) return std::unexpected(rows.error());
+    restored.rows = *rows;
   }
   std::uint32_t checksum = 0;
   for (const auto& [name, its] : all)
@@ -256,7 +273,10 @@ Step put_in_place(storage::Disk& disk, std::span<const RestoreConfig> keyspaces,
   const fs::path directory = keyspaces.front().directory;
   std::vector<fs::path> names;
   if (keyspaces.front().log_directory.empty()) names.emplace_back("log");
-  for (const auto& each : keyspaces) names.push_back(fs::path("state") / state_of(each));
+  for (const auto& each : keyspaces) {
+    names.push_back(fs::path("state") / state_of(each));
+    if (each.fill_companion) names.push_back(fs::path(names.back()) += node::companion_suffix);
+  }
   std::error_code error;
   fs::create_directory(directory / "state", error);
   for (const auto& name : names) {

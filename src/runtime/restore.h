@@ -48,6 +48,8 @@ struct RestoreConfig {
   NodeId seat = {};
   Membership seats = {};
   std::map<KeyspaceId, std::vector<Write>> groups = {};  // what other groups of the node begin with
+  // Makes the state of the keyspace's companion (node/stateful.h), and tells how many rows that has.
+  std::function<std::expected<std::uint64_t, std::string>(storage::Engine&)> fill_companion = nullptr;
 };
 
 // After an error, or a crash, the directory is not taken by a node until a restore has succeeded. Keyspaces
