@@ -175,8 +175,9 @@ class Doctor {
     for (const std::string& alarm : keyspace.alarms) {
       find(Level::critical, "alarm",
            fmt::format("{} refuses writes: the alarm {} is raised.", title(keyspace), alarm),
-           alarm == "NOSPACE"
-               ? "Make room as docs/guide/space.md tells, then run `quorate alarm disarm`."
+           alarm == "NOSPACE" ? "Make room as docs/guide/space.md tells, then run `quorate alarm disarm`."
+           : alarm == "REORGANISED"
+               ? "A chain with more work lacks its final blocks: see docs/guide/chains.md."
                : "`quorate alarm list` names the member. Replace it: docs/guide/when-a-disk-fails.md.");
     }
     if (keyspace.quota == 0) return;

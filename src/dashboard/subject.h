@@ -134,6 +134,15 @@ class Subject {
   [[nodiscard]] virtual Told<Page> list(const Viewer& viewer, const Query& query) = 0;
   [[nodiscard]] virtual Told<Item> item(const Viewer& viewer, const std::string& shelf,
                                         const std::string& key) = 0;
+  // The pages call these two. A kind whose data is at other nodes answers later, and needs those nodes.
+  virtual void list_then(const Viewer& viewer, const Query& query,
+                         std::move_only_function<void(Told<Page>)> done) {
+    done(list(viewer, query));
+  }
+  virtual void item_then(const Viewer& viewer, const std::string& shelf, const std::string& key,
+                         std::move_only_function<void(Told<Item>)> done) {
+    done(item(viewer, shelf, key));
+  }
   // `since` 0: the latest few.
   [[nodiscard]] virtual Feed changes(const Viewer& /*viewer*/, const std::string& /*folder*/,
                                      std::uint64_t /*since*/) {

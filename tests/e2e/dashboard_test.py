@@ -5,9 +5,12 @@ import hashlib
 import json
 import os
 import shutil
+import signal
 import sys
 import tempfile
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from typing import Any
 
 from certificates import Folder
@@ -246,10 +249,67 @@ def redis_and_the_ledger() -> None:
         assert page.keys('blocks', search=sent['title']) == ['1']
 
 
+@contextmanager
+def dev(*flags: str) -> Iterator[Cluster]:
+    cluster = Cluster(tempfile.mkdtemp(dir=TEMPORARY) + '/data', *flags)
+    try:
+        yield cluster
+    finally:
+        cluster.end()
+
+
+def whole_of(page: Dashboard) -> Any:
+    return next(each['whole'] for each in page('overview')['keyspaces'] if each['whole']['keyspace'] == 'default')
+
+
+def shards_are_browsed_as_one_keyspace() -> None:
+    with dev('--shards', '3') as cluster:
+        endpoint = cluster.endpoints()[0]
+        page, gateway = Dashboard(endpoint), Gateway(endpoint, 30)
+        wait_for('three shards', lambda: len(whole_of(page)['shards']) == 3, 90, 0.3)
+        keys = [f'{first}{number:02}' for first in '0az' for number in range(30)]
+        for key in [*keys, 'a00']:
+            gateway.put(key, key)
+        do(endpoint, 'shard', 'split', 'a15')
+        assert page.keys('keys') == keys and page.keys('keys', search='z29') == ['z29']
+        assert page.values('keys', 'a00') == ['a00', 'a00']
+        edits(page, 'keys', 'new')
+
+
+def gossip_is_browsed_without_a_leader() -> None:
+    with dev('--model', 'redis', '--protocol', 'gossip') as cluster:
+        endpoint = cluster.endpoints()[0]
+        page, client = Dashboard(endpoint), Client(int(endpoint.split(':')[1]))
+        client('HSET', 'cart', 'apples', '3')
+        for number in range(60):
+            client('INCR', f'k{number}')
+        shelf = 'keys at this node'
+        assert len(set(page.keys(shelf))) == 61 and page.keys(shelf, search='CAR') == ['0 cart']
+        assert page.values(shelf, '0 cart') == ['apples = 3\n'] and page.values(shelf, '0 k7') == ['1']
+        assert whole_of(page)['protocol'] == 'gossip' and not whole_of(page)['has_leaders']
+        wait_for('health', lambda: verb(endpoint, 'doctor').returncode == 0, 60, 0.3)
+
+
+def a_chain_shows_its_blocks_and_who_is_down() -> None:
+    with dev('--model', 'ethereum', '--protocol', 'pos') as cluster:
+        page = Dashboard(cluster.endpoints()[0])
+        wait_for('a block', lambda: page.keys('blocks')[-2:] == ['1', '0'], 60, 0.3)
+        os.kill(cluster.nodes[3]['pid'], signal.SIGKILL)
+        assert 'n4 is down' in page.finds('one_failure')['says']
+
+
+def distance_is_no_trouble_where_time_outs_follow_it() -> None:
+    with dev('--regions', 'virginia,ohio,tokyo') as cluster:
+        endpoint = cluster.endpoints()[0]
+        wait_for('adapted time-outs', lambda: whole_of(Dashboard(endpoint))['election_timeout'] == 0, 60, 0.3)
+
+
 if __name__ == '__main__':
     tests = [keys_are_paged_searched_and_read_only, users_see_what_they_may_also_without_a_quorum,
              a_dev_cluster_has_buttons_and_is_recorded, a_certificate_that_ends_is_found,
-             znodes_follow_their_access_lists, consul_follows_its_tokens, redis_and_the_ledger]
+             znodes_follow_their_access_lists, consul_follows_its_tokens, redis_and_the_ledger,
+             shards_are_browsed_as_one_keyspace, gossip_is_browsed_without_a_leader,
+             a_chain_shows_its_blocks_and_who_is_down, distance_is_no_trouble_where_time_outs_follow_it]
     try:
         sys.exit(run([each for each in tests if all(word in each.__name__ for word in sys.argv[1:])]))
     finally:

@@ -5,7 +5,7 @@ quorate_library(observatory
 target_compile_definitions(quorate_observatory PRIVATE QUORATE_VERSION="${PROJECT_VERSION}")
 quorate_seldom_runs(quorate_observatory)
 quorate_library(subjects
-  SOURCES consul_subject.cc etcd_subject.cc ledger_subject.cc redis_subject.cc znode_subject.cc
+  SOURCES consul_subject.cc etcd_subject.cc gossip_subject.cc ledger_subject.cc redis_subject.cc znode_subject.cc
   DEPENDS quorate_dashboard quorate_runtime quorate_etcd_api quorate_etcd_model quorate_znode_model quorate_consul_api
-          quorate_redis_api quorate_ethereum_api)
+          quorate_redis_api quorate_ethereum_api quorate_eventual)
 quorate_seldom_runs(quorate_subjects)

@@ -155,23 +155,30 @@ void DashboardPages::list(const CallPtr& call) {
     if (bookmark == bookmarks_.end()) return call->refuse(410, "This node has forgotten that page.");
     query.from = bookmark->second;
   }
-  auto page = subject_->list(call->viewer, query);
-  if (!page) return call->refuse(403, page.error());
-  shown::Listing listing{std::move(page->rows), proof::to_base64(page->next)};
-  if (page->next_is_secret && !page->next.empty()) {
-    if (bookmarks_.size() == most_bookmarks) bookmarks_.pop_front();
-    listing.next = bookmarks_.emplace_back(fmt::format("#{:x}", runtime::random_number()), page->next).first;
-  }
-  call->answer(dashboard::json_of(listing));
+  subject_->list_then(
+      call->viewer, query, [this, call = call](dashboard::Subject::Told<dashboard::Page> page) {
+        if (!call->open()) return;
+        if (!page) return call->refuse(403, page.error());
+        shown::Listing listing{std::move(page->rows), proof::to_base64(page->next)};
+        if (page->next_is_secret && !page->next.empty()) {
+          if (bookmarks_.size() == most_bookmarks) bookmarks_.pop_front();
+          listing.next =
+              bookmarks_.emplace_back(fmt::format("#{:x}", runtime::random_number()), page->next).first;
+        }
+        call->answer(dashboard::json_of(listing));
+      });
 }
 
 void DashboardPages::item(const CallPtr& call) {
-  auto item = subject_->item(call->viewer, call->text("shelf"), call->bytes("key"));
-  if (!item) return call->refuse(403, item.error());
-  const bool cut =
-      !item->versions.empty() && item->versions.front().value.size() != item->versions.front().size;
-  item->editable = item->editable && allows_edits() && !cut;
-  call->answer(dashboard::json_of(*item));
+  subject_->item_then(call->viewer, call->text("shelf"), call->bytes("key"),
+                      [this, call = call](dashboard::Subject::Told<dashboard::Item> item) {
+                        if (!call->open()) return;
+                        if (!item) return call->refuse(403, item.error());
+                        const bool cut = !item->versions.empty() &&
+                                         item->versions.front().value.size() != item->versions.front().size;
+                        item->editable = item->editable && allows_edits() && !cut;
+                        call->answer(dashboard::json_of(*item));
+                      });
 }
 
 void DashboardPages::changes(const CallPtr& call) {

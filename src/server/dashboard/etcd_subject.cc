@@ -4,9 +4,12 @@
 #include "api/etcd/errors.h"
 #include "api/etcd/password.h"
 #include "api/proto/rpc.pb.h"
+#include "cluster/pool.h"
+#include "cluster/shard_groups.h"
 #include "models/etcd/users.h"
 #include "proof/text.h"
 #include "server/dashboard/log_subject.h"
+#include "server/dashboard/shard_reads.h"
 #include "storage/seal.h"
 
 namespace quorate::server {
@@ -51,10 +54,17 @@ dashboard::Subject::Told<void> judge_txn(const Bytes& answer) {
 
 class EtcdSubject final : public LogSubject<etcd::EtcdModel> {
  public:
-  using LogSubject::LogSubject;
+  EtcdSubject(const Served& served, Sharding& sharding) : LogSubject(served), sharding_(sharding) {}
 
   void describe(dashboard::Replica& replica) override {
-    const etcd::Statistics now = model().statistics();
+    const etcd::Statistics now = sharding_.statistics();
+    const cluster::KeyspaceRow* row =
+        served_.pool != nullptr ? served_.pool->atlas().keyspace_named(served_.config.name) : nullptr;
+    for (auto& [id, first] : sharding_.first_keys()) {
+      if (row != nullptr)
+        replica.shards.push_back(
+            {cluster::ShardGroup{row->serial, id}.name(), Bytes::adopt(std::move(first))});
+    }
     replica.bytes = now.bytes;
     replica.quota = served_.config.quota;
     replica.facts = {{"keys", std::to_string(now.keys)},
@@ -105,7 +115,17 @@ class EtcdSubject final : public LogSubject<etcd::EtcdModel> {
   bool may_see(const dashboard::Viewer& viewer, std::string_view key) override {
     return may(viewer, etcd::Need::read, key);
   }
-  std::vector<dashboard::Shelf> shelves() override { return {{"keys", "/", true, true}}; }
+  std::vector<dashboard::Shelf> shelves() override { return {{"keys", "/", true, !sharding_.active()}}; }
+
+  void list_then(const dashboard::Viewer& viewer, const dashboard::Query& query,
+                 std::move_only_function<void(Told<dashboard::Page>)> done) override {
+    reads_.run<dashboard::Page>([this, viewer, query] { return list(viewer, query); }, std::move(done));
+  }
+  void item_then(const dashboard::Viewer& viewer, const std::string& shelf, const std::string& key,
+                 std::move_only_function<void(Told<dashboard::Item>)> done) override {
+    reads_.run<dashboard::Item>([this, viewer, shelf, key] { return item(viewer, shelf, key); },
+                                std::move(done));
+  }
 
   Told<dashboard::Page> list(const dashboard::Viewer& viewer, const dashboard::Query& query) override {
     constexpr std::size_t portion = 8U << 10U;
@@ -121,9 +141,10 @@ class EtcdSubject final : public LogSubject<etcd::EtcdModel> {
         request.set_range_end(end->value_or(std::string(1, '\0')));
         etcd::RangeCursor cursor;
         etcdserverpb::RangeResponse response;
-        const etcd::Result part = model().range_part(request, cursor, portion);
+        const etcd::Result part =
+            sharding_.active() ? reads_.part(request, cursor) : model().range_part(request, cursor, portion);
         if (part.error != etcd::Error::none || !parse_into(response, part.body.view()))
-          return std::unexpected(api::etcd::status_of(part.error).message);
+          return std::unexpected(api::etcd::status_of(part).message);
         for (const auto& kv : response.kvs()) {
           if (dashboard::Row* row = pager.take(kv.key(), kv.value()))
             row->note = fmt::format("revision {}", kv.mod_revision());
@@ -145,7 +166,9 @@ class EtcdSubject final : public LogSubject<etcd::EtcdModel> {
     etcdserverpb::RangeRequest request;
     request.set_key(key);
     for (std::uint64_t bytes = 0;;) {
-      const etcd::Result result = model().range(request);
+      const etcd::Result result = sharding_.active() ? reads_.range(request) : model().range(request);
+      if (result.error == etcd::Error::unavailable)
+        return std::unexpected(api::etcd::status_of(result).message);
       etcdserverpb::RangeResponse response;
       if (result.error == etcd::Error::compacted) item.remark = "Older values were compacted.";
       if (result.error != etcd::Error::none || !parse_into(response, result.body.view()) ||
@@ -178,7 +201,7 @@ class EtcdSubject final : public LogSubject<etcd::EtcdModel> {
     const std::int64_t first = std::max({asked + 1, now.revision - most_revisions, now.compact_revision + 1});
     dashboard::Feed feed{.upto = static_cast<std::uint64_t>(now.revision),
                          .skipped = since != 0 && first > asked + 1};
-    if (first > now.revision) return feed;
+    if (first > now.revision || sharding_.active()) return feed;
     const std::string all(1, '\0');
     etcd::WatchHub& hub = model().watches();
     const etcd::WatchId watch = hub.add({folder.empty() ? all : folder, all, first}, [] {});
@@ -209,7 +232,7 @@ class EtcdSubject final : public LogSubject<etcd::EtcdModel> {
   void edit(const dashboard::Viewer& viewer, const dashboard::Edit& edit, Edited done) override {
     const std::uint64_t quota = served_.config.quota;
     if (edit.value && quota != 0 &&
-        model().statistics().bytes + edit.key.size() + edit.value->size() >= quota)
+        sharding_.statistics().bytes + edit.key.size() + edit.value->size() >= quota)
       return done(std::unexpected("The keyspace has reached its quota."));
     etcdserverpb::TxnRequest txn;
     auto& same = *txn.add_compare();
@@ -264,12 +287,20 @@ class EtcdSubject final : public LogSubject<etcd::EtcdModel> {
     return cover;
   }
 
+  void submit(Bytes command, replica::Done done) override {
+    sharding_.propose(std::move(command), std::move(done));
+  }
+
+  Sharding& sharding_;
+  ShardReads reads_{sharding_};
   std::set<std::string> passed_;  // digests of logins, each with the hash that it has fitted
   std::shared_ptr<bool> comparing_ = std::make_shared<bool>(false);
 };
 
 }  // namespace
 
-SubjectPtr etcd_subject(const Served& served) { return std::make_unique<EtcdSubject>(served); }
+SubjectPtr etcd_subject(const Served& served, Sharding& sharding) {
+  return std::make_unique<EtcdSubject>(served, sharding);
+}
 
 }  // namespace quorate::server

@@ -1,35 +1,40 @@
 // The blocks of a ledger, the latest first. Whoever reaches the port may read them all, as by JSON-RPC.
 #include "api/ethereum/text.h"
-#include "models/ethereum/ethereum_model.h"
+#include "models/ethereum/books.h"
 #include "proof/text.h"
 #include "server/dashboard/log_subject.h"
 
 namespace quorate::server {
 namespace {
 
-class LedgerSubject final : public LogSubject<models::ethereum::EthereumModel> {
+class LedgerSubject final : public dashboard::Subject {
  public:
-  using LogSubject::LogSubject;
+  using LoggedIn = std::move_only_function<void(Told<dashboard::Viewer>)>;
+
+  LedgerSubject(const models::ethereum::Books& books, std::function<void(dashboard::Replica&)> more)
+      : books_(books), more_(std::move(more)) {}
 
   void describe(dashboard::Replica& replica) override {
-    replica.facts = {{"block", std::to_string(model().head() ? model().head()->header.number : 0)},
-                     {"transactions", std::to_string(model().store().meta.transactions)}};
+    replica.facts = {{"block", std::to_string(books_.head() ? books_.head()->header.number : 0)},
+                     {"transactions", std::to_string(books_.store().meta.transactions)}};
+    if (more_) more_(replica);
   }
   dashboard::Asks asks() override { return dashboard::Asks::nothing; }
-  void log_in(const dashboard::Login&, LoggedIn done) override { done(dashboard::Viewer{Rank::admin}); }
+  void log_in(const dashboard::Login&, LoggedIn done) override {
+    done(dashboard::Viewer{dashboard::Viewer::Rank::admin});
+  }
   bool may_see(const dashboard::Viewer&, std::string_view) override { return true; }
-  bool busy() override { return false; }  // readers see whole blocks only
   std::vector<dashboard::Shelf> shelves() override { return {{"blocks"}}; }
 
   // A search is for a number, or for the hash of a block or of a transaction.
   Told<dashboard::Page> list(const dashboard::Viewer&, const dashboard::Query& query) override {
     dashboard::Page page;
-    if (!model().head()) return page;
+    if (!books_.head()) return page;
     if (!query.search.empty()) {
       if (const auto found = block(find(query.search))) page.rows.push_back(row_of(*found));
       return page;
     }
-    const std::uint64_t head = model().head()->header.number;
+    const std::uint64_t head = books_.head()->header.number;
     for (std::uint64_t number = std::min(proof::from_decimal(query.from).value_or(head), head);; --number) {
       if (page.rows.size() == dashboard::rows_of_a_page) page.next = std::to_string(number);
       const auto found = page.next.empty() ? block(number) : std::nullopt;
@@ -50,7 +55,7 @@ class LedgerSubject final : public LogSubject<models::ethereum::EthereumModel> {
                                    {"time", date_of(static_cast<std::int64_t>(header.timestamp))},
                                    {"gas", fmt::format("{} of {}", header.gas_used, header.gas_limit)}}};
     for (std::uint64_t index = 0; index < std::min(found->transactions, most_shown); ++index) {
-      const auto record = model().store().record({header.number, index});
+      const auto record = books_.store().record({header.number, index});
       const auto& sent = record.transaction;
       item.sections.push_back({hex_data(sent.hash.view()),
                                record.success ? dashboard::Level::fine : dashboard::Level::critical,
@@ -68,8 +73,9 @@ class LedgerSubject final : public LogSubject<models::ethereum::EthereumModel> {
 
  private:
   [[nodiscard]] std::optional<models::ethereum::Block> block(std::optional<std::uint64_t> number) const {
-    if (!number || !model().head() || *number > model().head()->header.number) return std::nullopt;
-    return model().store().block(*number);
+    if (!number || !books_.head() || *number > books_.head()->header.number || *number < books_.earliest())
+      return std::nullopt;
+    return books_.store().block(*number);
   }
 
   [[nodiscard]] std::optional<std::uint64_t> find(const std::string& text) const {
@@ -78,8 +84,8 @@ class LedgerSubject final : public LogSubject<models::ethereum::EthereumModel> {
       const auto number = api::ethereum::parse_quantity(text);
       return number ? std::optional(number->clamped()) : std::nullopt;
     }
-    const auto transaction = model().find_transaction(*hash);
-    return transaction ? transaction->block : model().store().find_block(*hash);
+    const auto transaction = books_.find_transaction(*hash);
+    return transaction ? transaction->block : books_.store().find_block(*hash);
   }
 
   [[nodiscard]] static dashboard::Row row_of(const models::ethereum::Block& block) {
@@ -87,10 +93,16 @@ class LedgerSubject final : public LogSubject<models::ethereum::EthereumModel> {
             .preview = Bytes::adopt(api::ethereum::hex_data(block.hash.view())),
             .note = fmt::format("{} transaction{}", block.transactions, block.transactions == 1 ? "" : "s")};
   }
+
+  const models::ethereum::Books& books_;
+  std::function<void(dashboard::Replica&)> more_;
 };
 
 }  // namespace
 
-SubjectPtr ledger_subject(const Served& served) { return std::make_unique<LedgerSubject>(served); }
+SubjectPtr ledger_subject(const models::ethereum::Books& books,
+                          std::function<void(dashboard::Replica&)> more) {
+  return std::make_unique<LedgerSubject>(books, std::move(more));
+}
 
 }  // namespace quorate::server

@@ -26,12 +26,15 @@ class LogSubject : public dashboard::Subject {
   void propose(Bytes command, bool grows, Told<void> (*judge)(const Bytes& result), Edited done) {
     if (grows && served_.node.low_on_space())
       return done(std::unexpected("The disk of this node is nearly full."));
-    served_.keyspace.propose(
-        std::move(command), [judge, done = std::move(done)](replica::Outcome<Bytes> outcome) mutable {
-          done(outcome ? judge(*outcome)
-                       : std::unexpected(fmt::format("It may or may not be done: {}.",
-                                                     replica::to_string(outcome.error()))));
-        });
+    submit(std::move(command), [judge, done = std::move(done)](replica::Outcome<Bytes> outcome) mutable {
+      done(outcome ? judge(*outcome)
+                   : std::unexpected(
+                         fmt::format("It may or may not be done: {}.", replica::to_string(outcome.error()))));
+    });
+  }
+
+  virtual void submit(Bytes command, replica::Done done) {
+    served_.keyspace.propose(std::move(command), std::move(done));
   }
 
   const Served served_;

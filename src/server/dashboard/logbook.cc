@@ -7,6 +7,7 @@
 #include "core/id_text.h"
 #include "registry/options.h"
 #include "registry/registry.h"
+#include "replica/far/chart.h"
 #include "runtime/clock.h"
 #include "server/dashboard/meter.h"
 #include "tls/files.h"
@@ -168,7 +169,11 @@ dashboard::Report Logbook::report(dashboard::Span span) {
   for (runtime::Keyspace* each : replicas()) {
     logs.insert(each->name());
     // A seat that has not heard its leader yet knows no members.
-    if (auto replica = describe(*each); !replica.seats.empty()) report.replicas.push_back(std::move(replica));
+    dashboard::Replica replica = describe(*each);
+    if (replica.seats.empty()) continue;
+    // A time-out that follows the links fits any distance.
+    if (each->replica().chart(runtime::now()).adapts) replica.election_timeout = {};
+    report.replicas.push_back(std::move(replica));
   }
   for (const auto& [name, shown] : shown_) {
     if (logs.contains(name)) continue;

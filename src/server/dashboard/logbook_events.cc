@@ -109,7 +109,10 @@ void Logbook::look_at_links() {
   for (const auto& peer : node_.peers()) {
     Watched& link = links_[peer.id] = std::move(before[peer.id]);
     const std::uint64_t pings = count_of(peer.round_trips);
-    if (std::exchange(link.pings, pings) != pings) push(link.round_trips, Duration(peer.round_trip));
+    const auto delay = config_.site.delays.find(peer.id);  // of `quorate dev --regions`; pings pass it by
+    const Duration delayed = delay == config_.site.delays.end() ? Duration() : 2 * delay->second;
+    if (std::exchange(link.pings, pings) != pings)
+      push(link.round_trips, Duration(peer.round_trip) + delayed);
     if (std::exchange(link.up, peer.connected) == peer.connected) continue;
     if (!peer.connected) push(link.losses, looked_at_);
     if (link.losses.empty()) continue;  // it is up for the first time

@@ -7,6 +7,7 @@
 #include "models/redis/table.h"
 #include "proof/text.h"
 #include "server/dashboard/log_subject.h"
+#include "server/dashboard/redis_login.h"
 
 namespace quorate::server {
 namespace {
@@ -67,15 +68,8 @@ class RedisSubject final : public LogSubject<redis::RedisModel> {
                      {"expiring", std::to_string(state.starting + state.due)}};
   }
   KeysOf keys_of() const override { return &redis_keys_of; }
-  dashboard::Asks asks() override {
-    return port_.settings.password.empty() ? dashboard::Asks::nothing : dashboard::Asks::password;
-  }
-
-  void log_in(const dashboard::Login& login, LoggedIn done) override {
-    const bool fits = port_.settings.password.empty() || port_.is_password(login.secret);
-    if (!fits && !login.secret.empty()) ++port_.counts.wrong_passwords;
-    done(dashboard::Viewer{fits ? Rank::admin : Rank::stranger});
-  }
+  dashboard::Asks asks() override { return asks_of(port_); }
+  void log_in(const dashboard::Login& login, LoggedIn done) override { done(viewer_at(port_, login)); }
   bool may_see(const dashboard::Viewer&, std::string_view) override { return true; }
 
   std::vector<dashboard::Shelf> shelves() override {
