@@ -1,7 +1,7 @@
 quorate_library(registry SOURCES registry.cc DEPENDS quorate_raft quorate_paxos quorate_slots quorate_multi_paxos quorate_zab
                                                     quorate_pbft quorate_hotstuff)
 target_sources(quorate_registry PRIVATE served.cc)  # an object by itself
-quorate_library(pool_protocols SOURCES pool.cc DEPENDS quorate_registry quorate_gossip)
+quorate_library(pool_protocols SOURCES pool.cc DEPENDS quorate_registry quorate_gossip quorate_commit)
 # Those that carry no keyspace: no server needs them.
 quorate_library(standalone
   SOURCES standalone.cc purposes.cc
@@ -10,3 +10,4 @@ quorate_library(standalone
 quorate_test(registry SOURCES registry_test.cc DEPENDS quorate_registry)
 quorate_test(excuse SOURCES ../replog/testing/excuse_test.cc DEPENDS quorate_registry)
 quorate_library(variants SOURCES variants.cc DEPENDS quorate_registry quorate_agreement quorate_chain)
+quorate_library(chains SOURCES chains.cc DEPENDS quorate_chain)

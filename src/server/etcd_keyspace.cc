@@ -79,7 +79,9 @@ EtcdKeyspace::EtcdKeyspace(const Served& served)
                .audit_period = config_.audit_period}),
       api_(std::make_unique<api::etcd::EtcdApi>(served.io(), static_cast<api::etcd::Backend&>(*this),
                                                 api_settings(config_, served.answer_bytes))),
-      listeners_(served) {}
+      listeners_(served) {
+  listeners_.show(etcd_subject(served, *sharding_));
+}
 
 EtcdKeyspace::~EtcdKeyspace() {
   sharding_->stop();

@@ -13,6 +13,7 @@
 #include "api/etcd/upkeep.h"
 #include "models/etcd/signed_batch.h"
 #include "runtime/node.h"
+#include "server/far/far_keyspace.h"
 #include "server/listeners.h"
 #include "server/proof/pages.h"
 #include "server/proof/settings.h"
@@ -98,7 +99,13 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
   void prove(Bytes command, replica::ProveDone done) override {
     keyspace_.prove(std::move(command), std::move(done));
   }
-  bool serve_log(http::Exchange& exchange) override { return serve_log_page(keyspace_, exchange); }
+  bool serve_log(http::Exchange& exchange) override {
+    return serve_log_page(keyspace_, exchange) || serve_place_page(keyspace_, exchange);
+  }
+  [[nodiscard]] replica::ReadLevel usual_level() const override { return config_.reads; }
+  void read_at(const replica::ReadLevel& level, replica::ReadDone done) override {
+    server::read_at(keyspace_, level, [this] { return model().revision(); }, std::move(done));
+  }
 
   runtime::Node& node_;
   runtime::Keyspace& keyspace_;

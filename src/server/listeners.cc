@@ -8,6 +8,7 @@
 
 #include "net/acceptor.h"
 #include "net/socket_file.h"
+#include "server/dashboard/pages.h"
 #include "server/pool/door.h"
 #include "tls/self_signed.h"
 
@@ -20,6 +21,21 @@ Listeners::~Listeners() {
   remove_socket_files();
   leave_door();
   for (auto& listener : all_) listener->close();
+}
+
+void Listeners::show(SubjectPtr subject) {
+  if (served_.observatory == nullptr) return;
+  node::Lane& lane = served_.log != nullptr ? served_.log->lane() : served_.node.lanes().home();
+  dashboard_ =
+      std::make_unique<DashboardPages>(DashboardPages::Place{*served_.observatory, lane, served_.node_config,
+                                                             served_.config, served_.runs_pool},
+                                       std::move(subject));
+}
+
+void Listeners::host_dashboard(http::Listener& listener, const net::Address& address) {
+  if (dashboard_ && served_.node_config.dashboard != "off" &&
+      std::ranges::count(served_.config.listen, address) != 0)
+    listener.host(DashboardPages::path, *dashboard_);
 }
 
 void Listeners::leave_door() {
@@ -75,6 +91,7 @@ std::expected<void, std::string> Listeners::listen(const net::Address& address, 
     auto& listener =
         *all_.emplace_back(std::make_unique<http::Listener>(served_.io, handler, limits, tls_of(address)));
     if (speaker) listener.speak(std::move(speaker));
+    host_dashboard(listener, address);
     served_.door->attach(listener, config);
     return {};
   }
@@ -93,6 +110,7 @@ std::expected<void, std::string> Listeners::listen(const net::Address& address, 
     acceptor->listen(backlog, ignored);
   }
   if (speaker) listener->speak(std::move(speaker));
+  host_dashboard(*listener, address);
   listener->listen(std::move(*acceptor));
   const std::string where =
       http ? net::to_url(address) : net::to_string(address) + (address.tls ? " (TLS)" : "");

@@ -11,10 +11,13 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "api/http/listener.h"
+#include "server/dashboard/subjects.h"
 #include "server/service.h"
 #include "tls/context.h"
 
 namespace quorate::server {
+
+class DashboardPages;
 
 class Listeners {
  public:
@@ -24,6 +27,7 @@ class Listeners {
   Listeners(const Listeners&) = delete;
   Listeners& operator=(const Listeners&) = delete;
 
+  void show(SubjectPtr subject);  // in the dashboard, at /ui of the clients' addresses; before listen()
   // The keyspace's certificate, if it has one; before any address that needs it. `alpn`: protocols to agree
   // on.
   [[nodiscard]] std::expected<void, std::string> open_tls(std::vector<std::string> alpn);
@@ -39,12 +43,14 @@ class Listeners {
  private:
   void remove_socket_files();
   void leave_door();
+  void host_dashboard(http::Listener& listener, const net::Address& address);
   [[nodiscard]] tls::Context* tls_of(const net::Address& address) const;
 
   const Premises served_;
   boost::asio::steady_timer ready_timer_;
   std::shared_ptr<tls::Context> tls_;
   std::shared_ptr<tls::Context> metrics_tls_;
+  std::unique_ptr<DashboardPages> dashboard_;
   std::vector<std::unique_ptr<http::Listener>> all_;
   std::vector<std::string> socket_files_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -4,6 +4,7 @@
 
 #include "eventual/charter.h"
 #include "registry/registry.h"
+#include "server/ethereum/chain_keyspace.h"
 #include "server/redis/gossip_keyspace.h"
 
 namespace quorate::server {
@@ -12,6 +13,9 @@ std::span<const Logless> logless_protocols() {
   static const std::vector<Logless> all = {
       // One line for each.
       {"gossip", "redis", 3, &gossip_group, &serve_gossip, &eventual::make_charter_model},
+      {"pow", "ethereum", 3, &chain_group, &serve_chain},
+      {"pos", "ethereum", 4, &chain_group, &serve_chain},
+      {"dpos", "ethereum", 4, &chain_group, &serve_chain},
   };
   return all;
 }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/far/far_keyspace.h"
 #include "server/metrics.h"
 #include "server/proof/pages.h"
 
@@ -35,6 +36,7 @@ void MemberPages::handle(http::Exchange& exchange) {
   if (access_.answered(exchange, health ? http::Stake::nothing : http::Stake::answer)) return;
   if (health) return served_.keyspace.leader().none() ? answer(503, "no leader\n") : answer(200, "ok\n");
   if (exchange.path() == "/metrics") return answer(200, metrics());
+  if (serve_place_page(served_.keyspace, exchange)) return;
   if (!serve_log_page(served_.keyspace, exchange)) answer(404, "this port has /metrics, /health and /log/\n");
 }
 

@@ -10,6 +10,7 @@
 #include "server/etcd_keyspace.h"
 #include "server/ethereum/ethereum_keyspace.h"
 #include "server/redis/redis_keyspace.h"
+#include "server/shard/groups.h"
 #include "server/zookeeper/zookeeper_keyspace.h"
 
 namespace quorate::server {
@@ -24,8 +25,7 @@ constexpr DataModel all_data_models[] = {
     {"etcd",
      [](std::uint64_t answer_bytes) -> std::unique_ptr<models::Model> {
        // Larger answers go out in portions.
-       return models::etcd::EtcdModel::create(
-           std::clamp<std::uint64_t>(answer_bytes / 4, 4U << 20U, 64U << 20U));
+       return make_shardable_etcd(std::clamp<std::uint64_t>(answer_bytes / 4, 4U << 20U, 64U << 20U));
      },
      &serve_as<EtcdKeyspace>},
     {"zookeeper",

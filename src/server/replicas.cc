@@ -9,6 +9,7 @@
 #include "registry/pool.h"
 #include "registry/registry.h"
 #include "server/config/client_limits.h"
+#include "server/far/far_keyspace.h"
 #include "server/logless.h"
 #include "server/models.h"
 
@@ -48,6 +49,7 @@ std::expected<runtime::KeyspaceConfig, std::string> keyspace_config(const Keyspa
   out.replica.max_pending += calls;
   out.storage.open_files = open_files;
   out.storage.cache_bytes = keyspace.cache_bytes != 0 ? keyspace.cache_bytes : budget.cache;
+  if (auto set = set_far(keyspace, out); !set) return std::unexpected(set.error());
   return out;
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/etcd/password.h"
+#include "eventual/backup.h"
 #include "models/consul/backup.h"
 #include "models/etcd/alarms.h"
 #include "models/etcd/audit.h"
@@ -16,10 +17,12 @@
 #include "models/ethereum/backup.h"
 #include "models/redis/state.h"
 #include "models/znode/tables.h"
+#include "registry/pool.h"
 #include "registry/registry.h"
 #include "replica/state_inspection.h"
 #include "runtime/holdings.h"
 #include "server/foreign_data.h"
+#include "server/logless.h"
 #include "server/models.h"
 #include "server/pool/refounding.h"
 #include "server/pool/setup.h"
@@ -58,7 +61,8 @@ std::expected<Store, std::string> open_store(const std::string& path, std::uniqu
 
 // The first format does not name its model. Every tree of znodes has this row. etcd's model can not have it:
 // all of its keys in that table have another length.
-std::expected<const DataModel*, std::string> model_of_rows(const std::string& file) {
+std::expected<const DataModel*, std::string> model_of_rows(const std::string& file,
+                                                           bool* by_gossip = nullptr) {
   const std::string mark = models::znode::child_key("/", "zookeeper");
   const char* found = "etcd";
   const auto read =
@@ -66,6 +70,8 @@ std::expected<const DataModel*, std::string> model_of_rows(const std::string& fi
         if (table == models::znode::table::children && key == mark) found = "zookeeper";
         if (models::consul::is_mark(table, key)) found = "consul";
         if (table == models::redis::table::meta && key == models::redis::state_key) found = "redis";
+        if (eventual::marks_backup(table, key)) found = "redis";
+        if (eventual::marks_backup(table, key) && by_gossip != nullptr) *by_gossip = true;
         if (models::ethereum::is_mark(table, key)) found = "ethereum";
       });
   if (!read) return std::unexpected(read.error());
@@ -90,7 +96,8 @@ std::expected<BackupStatus, std::string> first_format_status(const std::string& 
   if (!engine) return std::unexpected(engine.error().what);
   std::uint32_t hash = 0;
   std::uint64_t entries = 0;
-  const auto kind = model_of_rows(file);
+  bool by_gossip = false;
+  const auto kind = model_of_rows(file, &by_gossip);
   if (!kind) return std::unexpected(kind.error());
   const auto model = (*kind)->make(MemoryBudget().answers);
   static_assert(models::etcd::table::meta == models::znode::table::meta);
@@ -100,10 +107,11 @@ std::expected<BackupStatus, std::string> first_format_status(const std::string& 
         hash = storage::crc32c(key, hash);
         hash = storage::crc32c(value, hash);
         inspection.row(table, key, value);
-        if (models::consul::is_entry(table)) ++entries;
+        if (by_gossip ? table == eventual::table::rows : models::consul::is_entry(table)) ++entries;
         if (table == models::etcd::table::meta) (*engine)->put(table, key, Bytes::copy(value));
       });
   if (!read) return std::unexpected(read.error());
+  if (by_gossip) return BackupStatus{.hash = hash, .keys = entries, .bytes = read->bytes};
   BackupStatus status{.hash = hash, .bytes = read->bytes, .flaw = inspection.verdict().value_or("")};
   if (auto* store = dynamic_cast<models::etcd::EtcdModel*>(model.get())) {
     store->open(**engine);
@@ -188,7 +196,8 @@ std::string unrestored(const Config& config) {
   if (!held) return held.error();
   // The node itself tells of data under a name that is not configured.
   for (const auto& name : *held) {
-    if (!runtime::seat_of_state(name) && std::ranges::count(config.keyspaces, name, &Keyspace::name) == 0)
+    if (!runtime::seat_of_state(name) && !name.ends_with(node::companion_suffix) &&
+        std::ranges::count(config.keyspaces, name, &Keyspace::name) == 0)
       return {};
   }
   std::string words;
@@ -245,10 +254,14 @@ std::expected<runtime::RestoreConfig, std::string> plan_restore(const Config& co
                                                                 const RestoreOptions& options) {
   auto file = open_snapshot(backup);
   if (!file) return std::unexpected(file.error());
-  auto model = *file ? find_data_model("etcd") : model_of_rows(backup);
+  bool by_gossip = false;
+  auto model = *file ? find_data_model("etcd") : model_of_rows(backup, &by_gossip);
   if (model) model = if_fitting(*model, keyspace, options);
   if (!model) return std::unexpected(model.error());
-  const auto protocol = registry::find(keyspace.protocol);
+  if (by_gossip != (keyspace.protocol == "gossip"))
+    return std::unexpected(
+        "a snapshot of a keyspace by gossip fits the protocol gossip, and no other snapshot does");
+  const auto protocol = by_gossip ? &registry::for_directory() : registry::find(keyspace.protocol);
   if (!protocol) return std::unexpected(protocol.error());
   runtime::RestoreConfig how;
   how.id_by_state = true;
@@ -269,6 +282,12 @@ std::expected<runtime::RestoreConfig, std::string> plan_restore(const Config& co
     };
   }
   how.segment_bytes = config.segment_bytes;
+  if (by_gossip) {  // its log holds only the members, and begins empty
+    how.runs->name = find_logless(keyspace.protocol)->name;
+    how.model = &eventual::make_charter_model;
+    how.fill = [](storage::Engine& /*log's state*/) { return runtime::Restored{Index(1)}; };
+    how.fill_companion = [backup](storage::Engine& engine) { return eventual::restore(backup, engine); };
+  }
   if (!*file) return how;
   how.fill = [backup](storage::Engine& engine) -> std::expected<runtime::Restored, std::string> {
     auto again = storage::open_to_read(backup);

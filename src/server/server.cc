@@ -78,6 +78,7 @@ std::expected<runtime::NodeConfig, std::string> node_config(const Config& config
   out.log_bytes = config.log_bytes;
   out.log_directory = config.log_directory;
   out.repair = config.repair;
+  out.delays = config.site.delays;
   out.cores = config.cores != 0 ? config.cores : std::min(allowed_cores(), most_cores);
   for (const auto& keyspace : config.keyspaces) {
     auto one = replica_config(keyspace, shares);
@@ -196,7 +197,7 @@ std::expected<Exit, std::string> run_checked(Config& config) {
   of_node->links = *links;
   // ZooKeeper's tools add and remove the servers of a zoo.cfg.
   cluster::Pool* pool = nullptr;
-  if (!config.zoo_cfg) {
+  if (!config.zoo_cfg && !config.site.witness) {
     if (auto added = add_pool(*of_node, config, shares, std::move(admitted->seed), pool); !added)
       return std::unexpected(added.error());
   }

@@ -23,6 +23,7 @@ class Pool;
 namespace quorate::server {
 
 class Door;
+class Observatory;
 
 enum class NodeState : std::uint8_t { unknown, alive, dead, removed };
 using NodeStates = std::map<NodeId, NodeState>;  // empty where there is no pool
@@ -58,8 +59,10 @@ struct Premises {
   std::uint64_t descriptors = 0;
   Door* door = nullptr;
   runtime::Keyspace* log = nullptr;  // null where it stands alone
-  const cluster::Pool* pool = nullptr;
+  cluster::Pool* pool = nullptr;
   std::function<bool()> managed = [] { return false; };
+  Observatory* observatory = nullptr;
+  bool runs_pool = false;
 };
 
 // What a service is made for. All that it refers to outlives it.
@@ -73,13 +76,15 @@ struct Served {
   std::chrono::steady_clock::duration opened_in{};  // the node, with its log and states
   Door* door = nullptr;                   // it binds the ports of a seat, and brings relayed clients
   api::etcd::PoolAdmin* admin = nullptr;  // null: its clients do not run the pool
-  const cluster::Pool* pool = nullptr;    // null: this node can be in none
+  cluster::Pool* pool = nullptr;          // null: this node can be in none
   std::function<bool()> managed = [] { return false; };  // a pool chooses its members
+  Observatory* observatory = nullptr;                    // of the dashboard
 
   // The keyspace's reactor. The service runs there, and may only look at the node (node/lane.h).
   [[nodiscard]] boost::asio::io_context& io() const { return runtime::Node::context_of(keyspace); }
   [[nodiscard]] Premises premises() const {
-    return {node, node_config, config, io(), answer_bytes, descriptors, door, &keyspace, pool, managed};
+    return {node, node_config, config, io(),    answer_bytes, descriptors,
+            door, &keyspace,   pool,   managed, observatory,  admin != nullptr};
   }
 };
 

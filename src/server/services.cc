@@ -7,8 +7,11 @@
 #include <boost/asio/post.hpp>
 #include <spdlog/spdlog.h>
 
+#include "cluster/shard_groups.h"
 #include "joining/marks.h"
 #include "server/config/keyspace_text.h"
+#include "server/dashboard/observatory.h"
+#include "server/far/far_keyspace.h"
 #include "server/logless.h"
 #include "server/models.h"
 #include "server/pool/setup.h"
@@ -25,7 +28,8 @@ Services::Services(runtime::Node& node, cluster::Pool* pool, const Config& confi
       opened_in_(opened_in),
       relay_(
           node.context(), [pool](NodeId to, Bytes frame) { pool->tell(to, std::move(frame)); },
-          node.incarnation()) {
+          node.incarnation()),
+      observatory_(std::make_unique<Observatory>(node, pool, config)) {
   if (pool_ == nullptr) return;
   admin_ = std::make_unique<Admin>(node.context(), *pool_, config);
   pool_->listen(this);
@@ -121,14 +125,16 @@ std::expected<void, std::string> Services::serve(Entrance& its, runtime::Keyspac
                       .door = its.door.get(),
                       .admin = runs_pool(config, config_) ? admin_.get() : nullptr,
                       .pool = pool_,
-                      .managed = managed};
+                      .managed = managed,
+                      .observatory = observatory_.get()};
   serving.replica = &replica;
   if (const Logless* logless = find_logless(config.protocol)) {
     serving.service =
         logless->serve(served.premises(), *node_.stateful().at(node::companion_of(replica.id())));
     return open(serving);
   }
-  std::unique_ptr<Service> service = (*find_data_model(config.model))->serve(served);
+  std::unique_ptr<Service> service =
+      config.far.witness ? serve_witness(served) : (*find_data_model(config.model))->serve(served);
   serving.replica = &service->keyspace();
   serving.service = std::move(service);
   return open(serving);
@@ -140,7 +146,8 @@ std::expected<void, std::string> Services::serve_alone(Entrance& its, const Keys
                           .config = config,
                           .io = node_.context(),
                           .answer_bytes = shares_.memory.answers,
-                          .descriptors = shares_.descriptors.clients};
+                          .descriptors = shares_.descriptors.clients,
+                          .observatory = observatory_.get()};
   its.serving->service =
       find_logless(config.protocol)->serve(premises, *node_.stateful().at(node::keyspace_id(config.name)));
   return open(*its.serving);
@@ -165,7 +172,7 @@ void Services::changed() {
   if (!std::exchange(marked_, true)) joining::mark_as_pooled(config_.data);
   forget_dropped();
   for (const auto& [serial, row] : pool_->atlas().keyspaces()) {
-    if (serial == cluster::directory_serial) continue;
+    if (serial == cluster::directory_serial || cluster::ShardGroup::of(row.spec)) continue;
     follow(row);
     tend_agent(entrances_.at(key_of(row)));
   }

@@ -79,6 +79,7 @@ class Services final : private cluster::Listener {
   const Shares& shares_;
   std::chrono::steady_clock::duration opened_in_;
   relay::Relay relay_;
+  std::unique_ptr<Observatory> observatory_;
   std::unique_ptr<Admin> admin_;
   std::map<Key, Entrance> entrances_;
   std::optional<Vigil> vigil_;

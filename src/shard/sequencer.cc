@@ -12,9 +12,10 @@ namespace {
 
 constexpr std::uint32_t most_revisions_a_turn = 1U << 16U;
 
-std::string numbered(std::string name, std::uint64_t number) {
-  etcd::append_u64(name, number);
-  return name;
+std::string numbered(std::string_view name, std::uint64_t number) {
+  std::string row(name);
+  etcd::append_u64(row, number);
+  return row;
 }
 std::string lease_row(LeaseId lease) { return numbered("lease/", static_cast<std::uint64_t>(lease)); }
 std::string open_row(Revision revision) { return numbered("open/", static_cast<std::uint64_t>(revision)); }

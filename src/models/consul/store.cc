@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "models/consul/backup.h"
+#include "models/summed_rows.h"
 
 namespace quorate::models::consul {
 namespace {
@@ -74,25 +75,6 @@ std::optional<Stamp> exchange_stamp(Map& all, const std::string& name, const std
   return before;
 }
 
-class RowsInspection final : public storage::Inspection {
- public:
-  void row(storage::Table table, std::string_view key, std::string_view value) override {
-    if (table == table::meta) {
-      kept_ = record_in<State>(Bytes::copy(value))->rows;
-    } else if (table != storage::Table::system) {
-      found_.add(element(table, key, value));
-    }
-  }
-  [[nodiscard]] std::optional<std::string> verdict() override {
-    if (found_ != kept_) return "its rows are not as they were written";
-    return std::nullopt;
-  }
-
- private:
-  SetHash kept_;
-  SetHash found_;
-};
-
 }  // namespace
 
 std::string on_node(std::string_view node, std::string_view id) { return (lower(node) + '\0').append(id); }
@@ -116,7 +98,10 @@ bool is_mark(storage::Table table, std::string_view key) {
 bool is_entry(storage::Table table) { return table == table::entries; }
 std::uint64_t index_in(const storage::Reader& meta) { return load_state(meta).index; }
 
-std::unique_ptr<storage::Inspection> begin_inspection() { return std::make_unique<RowsInspection>(); }
+std::unique_ptr<storage::Inspection> begin_inspection() {
+  const auto sum_in = [](std::string_view row) { return record_in<State>(Bytes::copy(row))->rows; };
+  return std::make_unique<SummedRows>(table::meta, sum_in, &element);
+}
 
 void Store::open(storage::Engine& engine) {
   engine_ = &engine;

@@ -19,6 +19,7 @@
 #include "net/address.h"
 #include "replica/far/level.h"
 #include "replica/far/settings.h"
+#include "server/shard/shard_config.h"
 #include "tls/context.h"
 
 namespace quorate::net {
@@ -126,6 +127,7 @@ struct Keyspace {
   replica::Far far = {.sounds = true, .adapts = true};  // it adapts unless a time-out is set
   std::string leader = {};                              // a node or a region that the lead is pinned to
   replica::ReadLevel reads = {};                        // of requests that name no level
+  ShardConfig shards{};
 };
 
 struct Site {  // where a node stands (docs/guide/far-apart.md)
@@ -180,6 +182,7 @@ struct Config {
   Pooling pool;
   std::size_t cores = 0;  // reactors at most; 0: as many as this process may use
   Site site = {};
+  std::string dashboard = "read";  // what /ui allows: "off", "read" or "write"
 };
 
 // From the cluster's name and first members, the same at every node.

@@ -131,6 +131,7 @@ void read_node(Section& section, Config& config) {
   config.repair = section.choice("repair", "auto", {"auto", "refuse"}) == "auto";
   config.memory_bytes = section.bytes("memory", 0, 32U << 20U);
   config.cores = section.number("cores", 0, 1, most_cores);
+  config.dashboard = section.choice("dashboard", config.dashboard, {"off", "read", "write"});
   config.pool.zone = read_plain_name(section, "zone");
   config.pool.host = section.text("host", "");
   if (const auto& host = config.pool.host;
@@ -271,6 +272,7 @@ Keyspace read_keyspace(Section& section, const KnownNames& known) {
   read_client_limits(section, keyspace);
   keyspace.consul = read_consul(section, keyspace);
   check_redis(section, keyspace);
+  keyspace.shards = read_shards(section, keyspace);
   keyspace.ethereum = read_ethereum(section, keyspace);
   if (keyspace.client_urls.empty()) {
     for (const auto& address : keyspace.listen) keyspace.client_urls.push_back(net::to_url(address));

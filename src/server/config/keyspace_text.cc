@@ -142,6 +142,8 @@ std::expected<void, std::string> put_setting(toml::table& table, const std::stri
 bool is_node_name(const std::string& name) { return cluster::is_plain_name(name, "-_."); }
 
 PoolHost pool_host(const Config& node) {
+  if (!node.pool.seeds.empty() && !node.listen_peers.empty())  // it has joined, and listens alike for all
+    return {node.listen_peers.front().host, node.pool.host};
   if (!node.pool.host.empty() || node.keyspaces.empty()) return {node.pool.host, node.pool.host};
   const Keyspace& first = node.keyspaces.front();
   PoolHost host{"127.0.0.1", {}};

@@ -134,6 +134,7 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
   std::expected<void, std::string> listen() override {
     auto opened = open_agent();
     if (!opened) return std::unexpected("keyspace '" + served_.config.name + "': " + opened.error());
+    listeners_.show(consul_subject(served_));
     if (opened = listeners_.open_tls(http::http_protocols); !opened) return opened;
     const http::Limits limits = consul_limits(served_);
     for (const auto& address : served_.config.listen) {

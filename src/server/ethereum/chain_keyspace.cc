@@ -21,7 +21,11 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
                           .trouble = [this] { return obstacle(); },
                           .metrics = [this](std::string& out) { write_metrics(out); }}) {}
 
-  std::expected<void, std::string> listen() override { return front_.listen(); }
+  std::expected<void, std::string> listen() override {
+    front_.listeners().show(
+        ledger_subject(books(), [this](dashboard::Replica& replica) { describe_chain(replica); }));
+    return front_.listen();
+  }
   // Whether it has the latest block it may never know. /health tells while it is behind.
   void start(std::function<void()> ready) override {
     spdlog::info("keyspace {}: ready to serve client requests", premises_.config.name);
@@ -68,6 +72,20 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
       fields.json("validators", validators(now.producers));
     }
     status.json("chain", fields.end());
+  }
+
+  // Each node is taken to have one share of the votes. Miners need no quorum.
+  void describe_chain(dashboard::Replica& replica) const {
+    const ledger::Participant::Standing now = participant_.standing();
+    for (const Member& member : participant_.config().settings.initial.members)
+      replica.seats.push_back({member.id, member.id});
+    if (participant_.charter().power() != ledger::Power::work)
+      replica.quorum = static_cast<std::uint32_t>(2 * replica.seats.size() / 3 + 1);
+    replica.byzantine = true;
+    replica.committed = replica.applied = participant_.books().settled();
+    replica.rejoining = now.catching_up;
+    if (now.alarm) replica.alarms.emplace_back("REORGANISED");
+    replica.facts.push_back({"final block", std::to_string(participant_.books().settled())});
   }
 
   [[nodiscard]] std::string validators(const std::set<NodeId>& producers) const {

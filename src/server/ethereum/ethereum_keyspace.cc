@@ -62,6 +62,7 @@ class EthereumKeyspace final : public Service, private rpc::Backend {
       if (!read) return std::unexpected(it + read.error());
       genesis_ = std::move(*read);
     }
+    front_.listeners().show(ledger_subject(model_));
     return front_.listen();
   }
 

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "cluster/rules.h"
+#include "cluster/shard_groups.h"
 #include "joining/porter.h"
 #include "net/acceptor.h"
 #include "registry/options.h"
@@ -56,6 +57,9 @@ void Admin::change(const Request& request, Changed done) {
   const auto listed = [&](const std::string& name) {
     return std::ranges::count(config_.keyspaces, name, &Keyspace::name) != 0;
   };
+  if (request.drop().starts_with(cluster::shard_prefix) ||
+      request.amend().name().starts_with(cluster::shard_prefix))
+    return done(std::unexpected(status_of({true, "that is a shard: see `quorate shard --help`"})));
   if (!pool_.founded() && (request.has_create() || request.has_drop() ||
                            (request.has_amend() && !listed(request.amend().name())))) {
     if (const Asked asked = change_of(request); !asked)
@@ -98,6 +102,7 @@ Admin::Asked Admin::change_of(const Request& request) const {
 }
 
 Admin::Asked Admin::create(const quoratepb::PoolCreate& asked) const {
+  if (asked.name().starts_with(cluster::shard_prefix)) return std::unexpected("only shards have such names");
   if (!cluster::is_plain_name(asked.name()))
     return std::unexpected("a keyspace's name has 1 to 64 letters, digits, '-' and '_'");
   if (pool_.atlas().keyspace_named(asked.name()) != nullptr ||
@@ -126,7 +131,8 @@ Admin::Asked Admin::create(const quoratepb::PoolCreate& asked) const {
   if (!keyspace) return std::unexpected(keyspace.error());
   if (const std::string why = keyspace->consul ? consul_objection(*keyspace) : ""; !why.empty())
     return std::unexpected(why);
-  if (const std::string why = keyspace->consul ? "" : why_unmovable(*keyspace); !why.empty())
+  if (const std::string why = keyspace->consul || keyspace->ethereum ? "" : why_unmovable(*keyspace);
+      !why.empty())
     return std::unexpected("a pool can not place this keyspace: " + why + ". Put it into the configuration");
   if (const Logless* logless = find_logless(spec.protocol)) {
     if (spec.model != logless->model)

@@ -4,6 +4,7 @@
 #include <array>
 #include <map>
 
+#include "cluster/shard_groups.h"
 #include "server/config/keyspace_text.h"
 #include "server/pool/setup.h"
 
@@ -101,7 +102,7 @@ quoratepb::PoolSurveyResponse report_on(const cluster::Pool& pool, const cluster
       replicas[atlas.node_of(seat.id)] += seat.stage != cluster::Stage::gone ? 1 : 0;
     if (serial == cluster::directory_serial) {
       describe(*report.mutable_directory(), row, atlas, loads, leaders);
-    } else if (keyspace.empty() || keyspace == row.spec.name) {
+    } else if (!cluster::ShardGroup::of(row.spec) && (keyspace.empty() || keyspace == row.spec.name)) {
       auto& to = *report.add_keyspaces();
       describe(to, row, atlas, loads, leaders);
       if (!keyspace.empty() || asked.for_backup()) add_addresses(to, row, atlas, config, asked.for_backup());

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/rules.h"
+#include "cluster/shard_groups.h"
 #include "core/id_text.h"
 #include "registry/pool.h"
 #include "registry/registry.h"
@@ -10,6 +11,7 @@
 #include "server/logless.h"
 #include "server/models.h"
 #include "server/proof/settings.h"
+#include "server/shard/groups.h"
 
 namespace quorate::server {
 namespace {
@@ -73,6 +75,8 @@ std::expected<void, std::string> add_pool(runtime::NodeConfig& node, const Confi
                           .machine = machine_of(config, node.identity.node, key->public_bytes()),
                           .configure = [&config, &shares](const cluster::KeyspaceRow& row)
                               -> std::expected<runtime::KeyspaceConfig, std::string> {
+                            if (cluster::ShardGroup::of(row.spec))
+                              return shard_seat_config(row.spec, config, shares);
                             auto keyspace = keyspace_of(row.spec, config);
                             if (!keyspace) return std::unexpected(keyspace.error());
                             auto seat = seat_config(*keyspace, shares);

@@ -151,10 +151,14 @@ std::unique_ptr<BareService> serve_gossip(const Premises& premises, node::Statef
                       .descriptors = premises.descriptors,
                       .door = premises.door,
                       .pool = premises.pool,
-                      .managed = premises.managed};
+                      .managed = premises.managed,
+                      .observatory = premises.observatory};
   auto& its = static_cast<eventual::Group&>(group);
   return serve_redis_by(
       served, [&its](const Served& lasting) { return std::make_unique<GossipBackend>(lasting, its); },
+      [&its](const Served& lasting, api::redis::Port& port) {
+        return gossip_subject(lasting.config, its, port);
+      },
       [&its] { return its.site().serves(); });
 }
 

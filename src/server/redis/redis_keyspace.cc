@@ -40,8 +40,10 @@ http::Limits redis_limits(const Served& served, const Redis& redis) {
 
 class RedisKeyspace final : public Service {
  public:
-  RedisKeyspace(const Served& served, const MakeRedisBackend& backend, std::function<bool()> serves)
+  RedisKeyspace(const Served& served, const MakeRedisBackend& backend, MakeRedisSubject subject,
+                std::function<bool()> serves)
       : served_(served),
+        subject_(std::move(subject)),
         serves_(std::move(serves)),
         backend_(backend(served_)),
         pages_(served_, [this](std::string& out) { write_metrics(out); }),
@@ -59,6 +61,7 @@ class RedisKeyspace final : public Service {
                                  std::move(*password), static_cast<std::uint32_t>(config.max_request_bytes),
                                  config.quota, config.listen.front().port, serves_ != nullptr});
     port_->backlog->limit = served_.answer_bytes;
+    listeners_.show(subject_(served_, *port_));
     auto opened = listeners_.open_tls({});
     for (const auto& address : config.listen) {
       if (opened)
@@ -105,6 +108,7 @@ class RedisKeyspace final : public Service {
   }
 
   const Served served_;
+  MakeRedisSubject subject_;
   std::function<bool()> serves_;  // null under a log protocol
   boost::asio::steady_timer ready_timer_{served_.io()};
   std::unique_ptr<api::redis::Backend> backend_;
@@ -121,12 +125,13 @@ std::unique_ptr<models::Model> make_redis_model(std::uint64_t) {
 
 std::unique_ptr<Service> serve_redis(const Served& served) {
   return serve_redis_by(
-      served, [](const Served& lasting) { return std::make_unique<RedisLogBackend>(lasting); }, nullptr);
+      served, [](const Served& lasting) { return std::make_unique<RedisLogBackend>(lasting); },
+      &redis_subject, nullptr);
 }
 
 std::unique_ptr<Service> serve_redis_by(const Served& served, const MakeRedisBackend& backend,
-                                        std::function<bool()> serves) {
-  return std::make_unique<RedisKeyspace>(served, backend, std::move(serves));
+                                        MakeRedisSubject subject, std::function<bool()> serves) {
+  return std::make_unique<RedisKeyspace>(served, backend, std::move(subject), std::move(serves));
 }
 
 }  // namespace quorate::server

@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 
+#include "server/dashboard/subjects.h"
 #include "server/service.h"
 
 namespace quorate::api::redis {
@@ -16,7 +17,8 @@ namespace quorate::server {
 [[nodiscard]] std::unique_ptr<Service> serve_redis(const Served& served);
 // With values that merge. It is ready when `serves` says so, whether its log has a leader or not.
 using MakeRedisBackend = std::function<std::unique_ptr<api::redis::Backend>(const Served& lasting)>;
+using MakeRedisSubject = std::function<SubjectPtr(const Served& lasting, api::redis::Port& port)>;
 [[nodiscard]] std::unique_ptr<Service> serve_redis_by(const Served& served, const MakeRedisBackend& backend,
-                                                      std::function<bool()> serves);
+                                                      MakeRedisSubject subject, std::function<bool()> serves);
 
 }  // namespace quorate::server

@@ -75,6 +75,12 @@ class RealSharding final : public Sharding {
     host_.close();
     if (gateway_) gateway_->close();
   }
+  [[nodiscard]] std::vector<std::pair<std::uint64_t, std::string>> first_keys() const override {
+    std::vector<std::pair<std::uint64_t, std::string>> all;
+    if (!active()) return all;
+    for (const shard::Shard* each : root_.shards()) all.emplace_back(each->id, each->span.begin);
+    return all;
+  }
   [[nodiscard]] bool active() const override { return root_.sharded(); }
   [[nodiscard]] bool untouched() const override { return root_.untouched(); }
   [[nodiscard]] models::etcd::WatchHub& watches() override { return gateway().watches(); }

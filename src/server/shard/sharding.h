@@ -17,7 +17,9 @@ class Sharding : public api::etcd::Shards {
   virtual void stop() = 0;  // every request that is open ends
   virtual void propose(Bytes command, replica::Done done) = 0;
   [[nodiscard]] virtual models::etcd::Statistics statistics() = 0;  // of the whole keyspace
-  [[nodiscard]] virtual bool untouched() const = 0;                 // it never began to have shards
+  [[nodiscard]] virtual std::vector<std::pair<std::uint64_t, std::string>> first_keys()
+      const = 0;                                     // by shard
+  [[nodiscard]] virtual bool untouched() const = 0;  // it never began to have shards
 };
 
 }  // namespace quorate::server

@@ -6,6 +6,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "cluster/shard_groups.h"
 #include "registry/registry.h"
 #include "replica/replica.h"
 #include "replica/state_inspection.h"
@@ -174,6 +175,8 @@ std::vector<runtime::RestoreConfig> plan_keyspaces(const Config& config, const r
   std::vector<cluster::Spec> pooled;
   for (const auto& [serial, row] : atlas.keyspaces()) {
     if (serial == cluster::directory_serial || row.from_file) continue;
+    if (cluster::ShardGroup::of(row.spec))
+      throw std::runtime_error("one node can not go on with a sharded keyspace: restore a snapshot");
     cluster::Spec spec = row.spec;
     spec.protocol = row.runs;
     if (add(or_throw(keyspace_of(spec, config)), &row)) {

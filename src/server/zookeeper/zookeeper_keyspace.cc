@@ -97,6 +97,7 @@ std::expected<void, std::string> ZookeeperKeyspace::open_audit() {
 
 std::expected<void, std::string> ZookeeperKeyspace::open_ports() {
   if (auto opened = port_.open_logins(); !opened) return opened;
+  listeners_.show(znode_subject(served_));
   if (auto opened = listeners_.open_tls({}); !opened) return opened;
   const auto limits = port_limits(served_);
   for (const auto& address : served_.config.listen) {
