@@ -7,6 +7,7 @@
 
 #include "cli/command.h"
 #include "cli/help/suggest.h"
+#include "cli/pod/pod.h"
 #include "cli/server_verbs.h"
 #include "cli/verbs.h"
 
@@ -16,6 +17,7 @@ namespace {
 constexpr ClientVerb server_verbs[] = {
     {"dev", "start a local cluster", &dev},
     {"serve", "run one node of a cluster", &serve},
+    {"pod", "run as a pod of the Helm chart", &pod_verb},
     {"key", "a node's public key", &node_key},
 };
 constexpr ClientVerb other_verbs[] = {

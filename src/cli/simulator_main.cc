@@ -13,6 +13,8 @@
 #include "lab/command.h"
 #include "registry/purposes.h"
 #include "registry/standalone.h"
+#include "sim/far/command.h"
+#include "sim/ledger/command.h"
 #include "sim/pool/command.h"
 #include "sim/sim_command.h"
 
@@ -63,13 +65,17 @@ int run_simulator(std::vector<std::string> args) {
   if (first == "--standalone-json") return list_standalone_as_json();
   const bool lab = first == "lab";
   const bool pool = first == "pool";
-  if (lab || pool) args.erase(args.begin());
+  const bool far = first == "far";
+  const bool ledger = first == "ledger";
+  if (lab || pool || far || ledger) args.erase(args.begin());
   const bool asked = !args.empty() && args.front() == "--describe";
   const auto dress = [&](CLI::App& app) {
     app.formatter(std::make_shared<HelpPage>());
     if (asked) print_description(describe(app));
     return !asked;
   };
+  if (far) return sim::far::far_main(std::move(args), dress);
+  if (ledger) return sim::chains::ledger_main(std::move(args), dress);
   if (pool) return sim::pool::pool_main(std::move(args), dress);
   return lab ? lab::lab_main(std::move(args), dress) : sim::sim_main(std::move(args), dress);
 }

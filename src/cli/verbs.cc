@@ -6,9 +6,12 @@
 #include "cli/data/export_zookeeper.h"
 #include "cli/data/import.h"
 #include "cli/data/mirror.h"
+#include "cli/dev/place.h"
+#include "cli/doctor/doctor.h"
 #include "cli/ledger/ledger.h"
 #include "cli/proof/proof.h"
 #include "cli/service/service.h"
+#include "cli/shard/shard.h"
 
 namespace quorate::cli {
 
@@ -26,15 +29,18 @@ std::span<const ClientVerb> client_verbs() {
       ClientVerb{"barrier", "make processes wait: hold, wait, release", &barrier},
       ClientVerb{"counter", "a shared counter: add, get", &counter},
       ClientVerb{"status", "the state of every member", &status},
+      ClientVerb{"doctor", "whether the cluster is healthy, and if not, why", &doctor},
       ClientVerb{"member", "list, add, remove, update, promote", &member},
       ClientVerb{"keyspace", "list, show, create, set, drop", &keyspace},
+      ClientVerb{"shard", "list, split, merge, move, begin", &shard_verb},
       ClientVerb{"nodes", "the nodes of the cluster: state, zone, replicas, load", &nodes},
       ClientVerb{"node", "token, drain, resume, remove", &node_verb},
       ClientVerb{"znode", "ZooKeeper's nodes: get, set, ls, create, delete, stat, watch", &zookeeper_nodes},
       ClientVerb{"service", "Consul's services: register, deregister, list, watch", &service_verb},
-      ClientVerb{"ledger", "Ethereum's ledger: status, send", &ledger_verb},
+      ClientVerb{"ledger", "Ethereum's ledger: status, send, stake, vote, swap", &ledger_verb},
       ClientVerb{"endpoint", "status, health, hashkv of each server", &endpoint},
       ClientVerb{"move-leader", "hand leadership to another member", &move_leader},
+      ClientVerb{"place", "how long a write would take under each leader", &place},
       ClientVerb{"snapshot", "save the whole store to a file, restore, status", &snapshot},
       ClientVerb{"import", "take over the data of etcd, ZooKeeper or Consul", &import_data},
       ClientVerb{"export", "give the data back to ZooKeeper", &export_data},

@@ -33,7 +33,8 @@ void save_keyspace(const Command& command, const quoratepb::PoolKeyspace& keyspa
                                 fmt::format("{}", fmt::join(keyspace.addresses(), ","))};
   std::ranges::copy(command.words_of_connection(keyspace.tls()), std::back_inserter(args));
   if (!znodes && keyspace.model() != "etcd") args.insert(args.end(), {"--model", keyspace.model()});
-  if (!user.empty()) args.insert(args.end(), {keyspace.model() == "consul" ? "--token" : "--user", user});
+  const bool by_token = keyspace.model() == "consul" || keyspace.model() == "ethereum";
+  if (!user.empty()) args.insert(args.end(), {by_token ? "--token" : "--user", user});
   if ((znodes ? zookeeper_nodes : snapshot)(std::move(args)) == kOk) return;
   throw Failure{
       kError,

@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "cli/command.h"
+#include "cli/dev/dev_buttons.h"
 #include "cli/dev/dev_plan.h"
 #include "cli/dev/dev_probe.h"
 #include "cli/dev/dev_processes.h"
@@ -70,6 +71,7 @@ struct Status {
   std::uint64_t applied = 0;
   std::map<std::uint64_t, bool> up;
   bool zookeeper = false;  // whose clients count in zxids
+  bool chain = false;
 
   [[nodiscard]] std::string line(bool colour) const {
     std::string nodes;
@@ -77,6 +79,7 @@ struct Status {
       const char* paint = !colour ? "" : alive ? "\033[32m" : "\033[31m";
       nodes += fmt::format(" {}n{} {}{}", paint, id, alive ? "up" : "down", colour ? "\033[0m" : "");
     }
+    if (chain) return fmt::format("block {} · final {} ·{}", applied, revision, nodes);
     const std::string who = leader == 0 ? "no leader" : fmt::format("leader n{}", leader);
     if (zookeeper) return fmt::format("{} · zxid 0x{:x} ·{}", who, revision, nodes);
     return fmt::format("{} · term {} · revision {} · applied {} ·{}", who, term, revision, applied, nodes);
@@ -171,7 +174,7 @@ class Dev {
         file << node_configuration(plan_, node);
         if (!file.flush()) return std::unexpected(config + ": cannot be written");
       }
-      auto pid = processes_.start(config, log_of(node));
+      auto pid = buttons_.start(node);
       if (!pid) return std::unexpected(pid.error());
       node.pid = *pid;
     }
@@ -190,7 +193,7 @@ class Dev {
       if (!processes_.any()) return std::unexpected("every node was removed from the cluster");
       const Status status = poll();
       const bool all = std::ranges::all_of(status.up, [](const auto& node) { return node.second; });
-      if (all && status.leader != 0) return {};
+      if (all && (status.leader != 0 || status.chain)) return {};
       if (steady_clock::now() > limit)
         return std::unexpected("no leader after 120 s; see the logs in " + plan_.directory);
       show("starting: " + status.line(colour_));
@@ -206,8 +209,9 @@ class Dev {
     std::string where = usual ? "" : " --endpoints " + endpoints;
     if (plan_.tls) where += " --cacert " + plan_.certificate();
     for (const auto& each : plan_.moved) fmt::print("{}\n", each);
-    fmt::print("{} nodes, {}{}, data in {}\n\n  endpoints  {}\n\n", plan_.nodes.size(), plan_.protocol,
+    fmt::print("{} nodes, {}{}, data in {}\n\n  endpoints  {}\n", plan_.nodes.size(), plan_.protocol,
                plan_.tls ? " over TLS" : "", plan_.directory, endpoints);
+    fmt::print("  dashboard  {}\n\n", buttons_.address(plan_.nodes.front()));
     if (plan_.model == "zookeeper") {
       fmt::print("try\n  {}{} znode create /greeting hello\n  zkCli.sh -server {} get /greeting\n\n",
                  program_as_typed(), where, plan_.endpoints());
@@ -267,6 +271,7 @@ class Dev {
       status.up[plan_.nodes[i].id] = answer.has_value();
       if (!answer) continue;
       status.revision = std::max(status.revision, answer->revision);
+      status.chain = answer->chain;
       status.applied = std::max(status.applied, answer->applied);
       if (answer->term < status.term) continue;
       status.term = answer->term;
@@ -328,14 +333,18 @@ class Dev {
   void clear_line() {
     if (std::exchange(shown_, false)) fmt::print("\r\033[K");
   }
-  static void pause(milliseconds time) {
+  void pause(milliseconds time) {
     const auto end = steady_clock::now() + time;
-    while (stop_requested == 0 && steady_clock::now() < end) std::this_thread::sleep_for(milliseconds(20));
+    while (stop_requested == 0 && steady_clock::now() < end) {
+      buttons_.serve();
+      std::this_thread::sleep_for(milliseconds(20));
+    }
   }
 
   DevPlan plan_;
   std::vector<std::unique_ptr<DevProbe>> probes_;
   DevProcesses processes_;
+  DevButtons buttons_{plan_, processes_};
   std::set<std::uint64_t> removed_;
   std::set<std::uint64_t> ended_;  // those that were started here and run no more
   bool terminal_;
@@ -376,6 +385,9 @@ int dev(std::vector<std::string> args) {
                  "delay the links as between these regions, one for each node: virginia, ohio, oregon, "
                  "ireland, frankfurt, tokyo, sao-paulo")
       ->type_name("LIST");
+  app.add_option("--shards", options.shards, "spread the keys over at least so many shards, or auto")
+      ->check(CLI::Range(1, 256) | CLI::IsMember({"auto"}))
+      ->type_name("N");
   app.add_flag("--verifiable", options.verifiable, "keep a log that outsiders can verify, from now on");
   app.add_flag("--tls", options.tls,
                "use TLS for clients and peers, with a generated certificate in DIR/tls/cert.pem");

@@ -130,6 +130,8 @@ std::expected<DevPlan, std::string> read_cluster_file(const std::string& directo
     plan.protocol = std::string(root.at("protocol").as_string());
     plan.tls = root.as_object().contains("cacert");
     plan.verifiable = root.as_object().contains("verifiable");
+    if (const auto* shards = root.as_object().if_contains("shards"))
+      plan.shards = boost::json::serialize(*shards);
     if (const auto* model = root.as_object().if_contains("model"))
       plan.model = std::string(model->as_string());
     for (const auto& node : root.at("nodes").as_array()) {
@@ -219,6 +221,10 @@ std::expected<DevPlan, std::string> make_plan(const DevOptions& options) {
     plan->nodes.resize(asked == 0 ? usual : asked);
   }
   plan->verifiable = plan->verifiable || options.verifiable;
+  if (!options.shards.empty())
+    plan->shards = options.shards == "auto" ? "\"auto\"" : std::to_string(std::stoi(options.shards));
+  if (!plan->shards.empty() && (plan->model != "etcd" || plan->verifiable))
+    return std::unexpected("--shards is for etcd's model, without --verifiable");
   Ports ports;
   for (std::size_t i = 0; i < plan->nodes.size(); ++i) {
     DevNode& node = plan->nodes[i];
@@ -269,6 +275,7 @@ std::expected<void, std::string> write_cluster_file(const DevPlan& plan) {
   }
   text += fmt::format("],\"protocol\":\"{}\"", plan.protocol);
   if (plan.model != "etcd") text += fmt::format(",\"model\":\"{}\"", plan.model);
+  if (!plan.shards.empty()) text += ",\"shards\":" + plan.shards;
   if (plan.verifiable) text += ",\"verifiable\":true";
   if (plan.tls)
     text += ",\"cacert\":" + boost::json::serialize(boost::json::string(absolute(plan.certificate())));
@@ -321,7 +328,8 @@ std::string node_configuration(const DevPlan& plan, const DevNode& node) {
       "[[keyspace]]\nname = \"default\"\nprotocol = \"{}\"\nmodel = \"{}\"\nlisten = \"{}\"\n{}",
       node.id, quoted(node.data), peers, node.id, cores, site_keys(plan, node) + peer_tls, plan.protocol,
       plan.model, local(node.client),
-      (plan.verifiable ? "verifiable = true\n" : "") + client_tls + dns + ledger);
+      (plan.shards.empty() ? "" : "shards = " + plan.shards + "\n") +
+          (plan.verifiable ? "verifiable = true\n" : "") + client_tls + dns + ledger);
 }
 
 }  // namespace quorate::cli

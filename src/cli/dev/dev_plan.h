@@ -29,6 +29,7 @@ struct DevPlan {
   std::vector<DevNode> nodes;
   std::vector<std::string> moved;  // what to tell of nodes that listen elsewhere than they were asked to
   std::vector<Region> regions;     // of each node; empty: no delays
+  std::string shards{};            // as [[keyspace]] has it; empty: none
 
   [[nodiscard]] std::string cluster_file() const { return directory + "/cluster.json"; }
   // One certificate for all nodes, for clients and peers; it signs itself, so that it is also whom to trust.
@@ -47,6 +48,7 @@ struct DevOptions {
   std::uint16_t dns_port = 0;  // 0: as found, or 8600
   bool verifiable = false;     // likewise
   std::string regions{};       // empty: as found
+  std::string shards{};        // empty: as found
 };
 
 // That clients of the model know by heart.

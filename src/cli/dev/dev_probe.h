@@ -15,6 +15,7 @@ struct Sighting {
   std::uint64_t term = 0;
   std::uint64_t revision = 0;  // or zxid
   std::uint64_t applied = 0;
+  bool chain = false;  // it has no leader. `revision` is its last final block, and `applied` its last of all
 };
 
 class DevProbe {

@@ -78,6 +78,8 @@ struct JoinFlags {
         ->type_name("[KEYSPACE=]PATH");
     app.add_option("--node-meta", pool.node_meta, "of this node in Consul's catalog; repeatable")
         ->type_name("KEY=VALUE");
+    app.add_option("--dashboard", config.dashboard, "what /ui allows: off, read or write (read)")
+        ->check(CLI::IsMember({"off", "read", "write"}));
     app.add_option("--log-format", log_format, "text, or json")->check(CLI::IsMember({"text", "json"}));
     app.add_option("--log-level", config.log_level, "debug, info, warn or error")
         ->check(CLI::IsMember({"debug", "info", "warn", "error"}));

@@ -80,6 +80,8 @@ class Serve {
         ->check(CLI::IsMember({"text", "console", "json"}));
     app_.add_option("--log-level", log_level_, "debug, info, warn or error")
         ->check(CLI::IsMember({"debug", "info", "warn", "error", "panic", "fatal"}));
+    app_.add_option("--dashboard", dashboard_, "what /ui allows: off, read or write (read)")
+        ->check(CLI::IsMember({"off", "read", "write"}));
     app_.add_flag("--debug", debug_, "short for --log-level debug");
     app_.add_flag("--force-new-cluster", force_new_cluster_,
                   "go on alone after a majority is lost; may lose writes");
@@ -101,6 +103,7 @@ class Serve {
     if (const auto ended = parse()) return *ended;
     auto config = configure();
     if (!config) return refuse(given_.as_written(config.error()));
+    if (!dashboard_.empty()) config->dashboard = dashboard_;
     std::ranges::copy(given_.warnings, std::back_inserter(config->warnings));
     const auto format = log_format_ == "json" ? server::LogFormat::json : server::LogFormat::text;
     auto set = server::set_up_logging(config->log_level, format, config->log_outputs);
@@ -197,6 +200,7 @@ class Serve {
   std::string yaml_;
   std::string log_format_ = "text";
   std::string log_level_ = "info";
+  std::string dashboard_;
   bool debug_ = false;
   bool version_ = false;
   bool force_new_cluster_ = false;

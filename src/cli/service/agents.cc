@@ -36,7 +36,7 @@ std::expected<api::checks::HttpResponse, api::checks::Unanswered> HttpServer::as
                                       call.most_bytes, endpoint_.path});
 }
 
-Agents::Agents(const Command& command, std::string token, std::string model)
+Agents::Agents(const Command& command, std::string token, std::string model, const std::string& list)
     : token_(std::move(token)),
       model_(std::move(model)),
       dial_timeout_(command.options({}).dial_timeout),
@@ -47,7 +47,8 @@ Agents::Agents(const Command& command, std::string token, std::string model)
                       std::string("'s model has tokens, and no users: use --token instead of --user")};
   const char* usual = model_ == "consul" ? std::getenv("CONSUL_HTTP_ADDR") : nullptr;
   const bool from_environment = usual != nullptr && *usual != '\0' && !command.endpoints_chosen();
-  for (auto& endpoint : from_environment ? command.endpoints(usual) : command.endpoints_of(model_))
+  const std::string named = from_environment ? usual : list;
+  for (auto& endpoint : named.empty() ? command.endpoints_of(model_) : command.endpoints(named))
     servers_.emplace_back(std::move(endpoint));
 }
 

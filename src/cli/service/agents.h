@@ -39,7 +39,9 @@ class Agents {
  public:
   using Answer = api::checks::HttpResponse;
 
-  Agents(const Command& command, std::string token, std::string model = "consul");
+  // `list`: other endpoints than those of the command line.
+  Agents(const Command& command, std::string token, std::string model = "consul",
+         const std::string& list = {});
 
   [[nodiscard]] std::size_t size() const { return servers_.size(); }
   [[nodiscard]] const std::string& current() const { return servers_[current_].name(); }
