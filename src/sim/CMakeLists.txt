@@ -30,6 +30,7 @@ quorate_library(sim
     workloads/ethereum_payers.cc workloads/ethereum_workload.cc
     workloads/workload_model.cc workloads/znode_chronicle.cc workloads/znode_reads.cc workloads/znode_sessions.cc workloads/znode_workload.cc
   DEPENDS quorate_world boost_json quorate_crypto quorate_registry quorate_standalone quorate_explore quorate_etcd_model quorate_znode_model quorate_consul_model quorate_redis_model quorate_ethereum_model quorate_core quorate_storage quorate_net quorate_replica quorate_check fmt::fmt PkgConfig::xxhash CLI11::CLI11)
+add_subdirectory(ledger)
 # Runs of a whole pool.
 quorate_library(pool_sim
   SOURCES pool/clients.cc pool/command.cc pool/harm.cc pool/judge.cc pool/operators.cc pool/patience.cc pool/replica.cc pool/resident.cc
@@ -78,3 +79,4 @@ quorate_test(costs
   SOURCES
     arena/costs_test.cc
   DEPENDS quorate_costs)
+add_subdirectory(far)

@@ -60,7 +60,7 @@ struct Options {
   // What a seed draws. An edition adds to the one before it, so a seed that found a bug can be kept as it
   // was. 2: further keyspaces, handshakes, stragglers, single cut links, lost answers to operators, busy
   // nodes. 3: more operations of the etcd and znode models.
-  static constexpr std::uint32_t newest_edition = 3;
+  static constexpr std::uint32_t newest_edition = 4;
   std::uint32_t edition = newest_edition;
   bool verifiable = false;  // keyspaces keep a verifiable log
 

@@ -123,7 +123,10 @@ void print_start(const Choice& choice, const Need& need) {
         cluster.members, need.nodes, survived, need.liars ? "may lie" : "may crash",
         need.liars ? ", each behind its own quorate proxy" : ""));
   }
-  if (need.latency * 20 > 180ms)  // the server's default
+  const Descriptor* log = cluster.protocol.log;
+  const bool adapts =
+      log != nullptr && log->family == Family::replicated_log && log->faults == FaultModel::crash;
+  if (!adapts && need.latency * 20 > 180ms)  // the server's default
     say(fmt::format("Between your machines, set election_timeout = \"{:.0f}ms\": ten round trips.",
                     to_ms(need.latency * 20)));
   fmt::print("Start it on this machine:\n\n  quorate dev --protocol {} --nodes {}\n", cluster.protocol.name,

@@ -15,6 +15,7 @@ struct Compared {
   Terms terms;
   double latency_ms = 10;
   double sync_ms = 1;
+  std::string regions;
   bool json = false;
 };
 
@@ -41,6 +42,13 @@ std::vector<Entry> chosen(const Compared& arguments) {
 int run(Compared arguments) {
   arguments.terms.latency = from_ms(arguments.latency_ms);
   arguments.terms.sync = from_ms(arguments.sync_ms);
+  if (!arguments.regions.empty()) {
+    auto regions = parse_regions(arguments.regions);
+    if (!regions) throw Refusal{"--regions: " + regions.error()};
+    if (regions->size() < 2 || regions->size() > 31) throw Refusal{"--regions: name 2 to 31 of them"};
+    if (arguments.terms.nodes == 0) arguments.terms.nodes = static_cast<std::uint32_t>(regions->size());
+    arguments.terms.stand_in(*std::move(regions));
+  }
   std::vector<Row> rows;
   for (const Entry& each : chosen(arguments)) rows.push_back(measure(each, arguments.terms, true));
   if (rows.empty()) throw Refusal{"no protocol survives that many faults with so few nodes"};
@@ -48,8 +56,10 @@ int run(Compared arguments) {
     fmt::print("{}", json_of(rows));
     return 0;
   }
-  fmt::print("A message takes {:g} ms and a disk write {:g} ms. Seeds: {}.\n\n{}", arguments.latency_ms,
-             arguments.sync_ms, arguments.terms.seeds, text_of(rows));
+  const std::string takes = arguments.regions.empty() ? fmt::format("{:g} ms", arguments.latency_ms)
+                                                      : "as long as between its regions,";
+  fmt::print("A message takes {} and a disk write {:g} ms. Seeds: {}.\n\n{}", takes, arguments.sync_ms,
+             arguments.terms.seeds, text_of(rows));
   return 0;
 }
 
@@ -68,6 +78,10 @@ Action define_compare(CLI::App& app) {
   app.add_option("--latency", arguments->latency_ms, "the time a message takes, ms")
       ->check(CLI::Range(0.01, 1000.0))
       ->capture_default_str();
+  app.add_option("--regions", arguments->regions,
+                 "one for each node, such as virginia,ohio,oregon,ireland,tokyo")
+      ->type_name("LIST")
+      ->excludes("--latency");
   app.add_option("--sync", arguments->sync_ms, "the time a forced disk write takes, ms")
       ->check(CLI::Range(0.0, 1000.0))
       ->capture_default_str();

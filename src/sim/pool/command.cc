@@ -13,6 +13,7 @@
 
 #include "registry/registry.h"
 #include "sim/pool/run.h"
+#include "sim/portion.h"
 #include "sim/seeds.h"
 
 namespace quorate::sim::pool {
@@ -114,6 +115,8 @@ int pool_main(std::vector<std::string> args, const std::function<bool(CLI::App&)
   app.add_option("--jobs", jobs, "threads (one for each core)")->check(CLI::Range(1, 1024));
   app.add_flag("--keep-going", keeps_going, "do not stop at the first seed that fails");
   app.add_flag("--verbose", verbose, "print what nodes and operators do");
+  Portion portion;
+  portion.add_to(app);
   if (!dress(app)) return 0;
   std::ranges::reverse(args);  // CLI11 takes them from the back
   try {
@@ -141,7 +144,8 @@ int pool_main(std::vector<std::string> args, const std::function<bool(CLI::App&)
   if (options.nodes != 0) same += fmt::format(" --nodes {}", options.nodes);
   if (options.keyspaces != 0) same += fmt::format(" --keyspaces {}", options.keyspaces);
   if (!options.protocol.empty()) same += " --protocol " + options.protocol;
-  return Sweep(options, *seeds, same).run(verbose ? 1 : jobs, keeps_going);
+  const auto own = portion.of(*seeds);
+  return own ? Sweep(options, *own, same).run(verbose ? 1 : jobs, keeps_going) : portion.empty();
 }
 
 }  // namespace quorate::sim::pool
