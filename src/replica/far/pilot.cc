@@ -38,6 +38,7 @@ void Pilot::tick(Env& env) {
   common_.host.set_timer(tick_timer, env.now + interval);
   const std::uint64_t rate = std::exchange(written_, 0) * static_cast<std::uint64_t>(1000s / interval);
   writes_ = (writes_ * (ticks_remembered - 1) + rate) / ticks_remembered;
+  if (std::exchange(saw_large_, false)) burdened_until_ = env.now + common_.config.far.remembers;
   soundings_.tell_common(env.now);
   if (!active()) return;
   const bool leases_wanted = env.now < leases_until_ || std::ranges::any_of(
@@ -56,7 +57,7 @@ void Pilot::lead(Env& env) {
   const Far& far = common_.config.far;
   vouches_.begin(env, env.now < vouches_until_);
   const Chart now = chart(env.now);
-  placer_.look(env, now);
+  placer_.look(env, now, env.now < burdened_until_);
   if (far.usual_protocol.empty() || !common_.leads()) return;
   const bool agreed = std::ranges::all_of(now.sites, [&](const Chart::Site& site) {
     return site.id == common_.config.self || (site.heard && soundings_.find(site.id)->last.chooses);
@@ -109,7 +110,14 @@ void Pilot::on_frame(Env& env, NodeId from, Sounding&& sounding) {
 
 void Pilot::persisted(const Env& env, Ticket upto) {
   if (common_.timed.ticket.none() || upto < common_.timed.ticket) return;
-  disk_.add(env.now - std::exchange(common_.timed, {}).since);
+  const Duration took = env.now - std::exchange(common_.timed, {}).since;
+  if (env.now >= burdened_until_) disk_.add(took);
+}
+
+void Pilot::committed(const Entry& entry) {
+  constexpr std::size_t large = 4U << 20U;
+  saw_large_ = saw_large_ || entry.payload.size() >= large;
+  tail_.committed(entry);
 }
 
 void Pilot::durable(Env& env, SnapshotMeta state) {

@@ -39,7 +39,7 @@ class Pilot {
   // What happens at this node.
   void written() { ++written_; }
   void persisted(const Env& env, Ticket upto);
-  void committed(const Entry& entry) { tail_.committed(entry); }
+  void committed(const Entry& entry);
   void durable(Env& env, SnapshotMeta state);  // the log may be cut behind it
   void reads_by_lease(const Env& env) { leases_until_ = env.now + common_.config.far.remembers; }
   void read_stale(const Env& env, Duration stale, ReadDone done);
@@ -70,8 +70,10 @@ class Pilot {
   Vouches vouches_;
   Tail tail_;
   Latest disk_{5};
-  std::uint64_t written_ = 0;  // since the last tick
-  std::uint64_t writes_ = 0;   // as Station has them
+  std::uint64_t written_ = 0;                // since the last tick
+  std::uint64_t writes_ = 0;                 // as Station has them
+  bool saw_large_ = false;                   // an entry, since the last tick
+  Instant burdened_until_ = Instant::min();  // large entries slow whoever leads, whatever its disk is
   Instant leases_until_ = Instant::min();
   Instant vouches_until_ = Instant::min();
 };

@@ -45,7 +45,7 @@ std::optional<Move> Placer::next_move(const Chart& chart) const {
   return better_leader(chart, committed_.front());
 }
 
-void Placer::look(Env& env, const Chart& chart) {
+void Placer::look(Env& env, const Chart& chart, bool burdened) {
   while (!changes_at_.empty() &&
          env.now - changes_at_.front() > settles_remembered * common_.config.far.settle)
     changes_at_.pop_front();
@@ -53,7 +53,7 @@ void Placer::look(Env& env, const Chart& chart) {
   if (committed_.size() > looks_behind) committed_.pop_front();
   if (env.now < next_try_ || common_.changing || common_.lineage.byzantine()) return;
   const auto move = next_move(chart);
-  if (!move) return better_since_.reset();
+  if (!move || (burdened && move->why == Move::Why::slow)) return better_since_.reset();
   if (!better_since_) better_since_ = env.now;  // whichever heir it is: some may be about as good
   if (env.now - *better_since_ < wait_for(move->why)) return;
   better_since_.reset();

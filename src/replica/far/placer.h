@@ -16,7 +16,7 @@ class Placer {
   Placer(Common& common, Runner& runner) : common_(common), runner_(runner) {}
 
   [[nodiscard]] bool sees_new_leader(Instant now);
-  void look(Env& env, const Chart& chart);  // at intervals, while this node leads
+  void look(Env& env, const Chart& chart, bool burdened);  // at intervals, while this node leads
 
  private:
   void note_change(Instant now);
