@@ -45,6 +45,14 @@ TESTED_ELSEWHERE = {
     'PoolChangeRequest.token': 'tests/e2e/pool_access_test.py only_the_token_lets_a_node_in',
     'PoolSurveyRequest.keyspace': 'tests/e2e/pool_test.py a_dev_cluster_serves_a_new_keyspace',
     'PoolSurveyRequest.for_backup': 'tests/e2e/pool_access_test.py a_whole_cluster_is_saved_and_restored',
+    **dict.fromkeys(('ShardChangeRequest.split', 'ShardChangeRequest.merge', 'ShardSplit.keys'),
+                    'tests/e2e/shards_test.py test_a_keyspace_is_sharded_in_place_under_its_clients'),
+    **dict.fromkeys(('ShardChangeRequest.move', 'ShardMove.shard', 'ShardMove.from', 'ShardMove.to'),
+                    'tests/e2e/shards_test.py test_a_bank_keeps_its_money_while_shards_split_and_nodes_are_killed'),
+    **dict.fromkeys(('ShardHoldRequest.secret', 'ShardHoldRequest.txn', 'ShardHoldRequest.first', 'ShardHeld.keyspace',
+                     'ShardHeld.revision', 'ShardConcludeRequest.secret', 'ShardConcludeRequest.commit',
+                     'ShardConcludeRequest.succeeded', 'ShardConcludeRequest.others'),
+                    'tests/e2e/shards_test.py test_a_transaction_across_keyspaces_under_the_permissions_of_each'),
 }
 NOT_AT_ETCD = {
     'AuthUserAddRequest.hashedPassword': 'etcd drops it, and the user gets the empty password',
@@ -55,13 +63,14 @@ SKIPPED = set(NOT_AT_ETCD if PROGRAM != QUORATE else ())
 PROTOS = re.sub(r'//.*', '', ''.join(file.read_text() for file in Path(ROOT, 'src/api/proto').glob('*.proto')))
 TYPES = {name: {field: kind.split('.')[-1] for kind, field in re.findall(r'([\w.>]+)[ \t]+(\w+)\s*=\s*\d+\s*[;[]', body)}
          for name, body in re.findall(r'^message (\w+) \{(\}|.*?^\})', PROTOS, re.MULTILINE | re.DOTALL)}
-REQUEST_OF = dict(re.findall(r'rpc (\w+)\((?:stream )?(\w+)\)', PROTOS))
+METHODS = re.findall(r'rpc (\w+)\((?:stream )?(\w+)\)', PROTOS)  # two services may share a name
+REQUEST_OF = dict(METHODS)
 REQUEST_AT = {path: REQUEST_OF[method] for path, method in re.findall(
     r'\{"/v3/([^"]+)", "/[\w.]+/(\w+)"\}', Path(ROOT, 'src/api/etcd/gateway.cc').read_text())}
 
 
 def request_fields() -> set[str]:
-    seen, waiting = set(), set(REQUEST_OF.values())
+    seen, waiting = set(), {request for _, request in METHODS}
     while waiting:
         seen.add(message := waiting.pop())
         waiting |= (set(TYPES[message].values()) & TYPES.keys()) - seen
