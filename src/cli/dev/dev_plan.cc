@@ -105,7 +105,7 @@ std::expected<void, std::string> set_regions(const DevOptions& options, DevPlan&
 
 // Each node holds back what it receives for half of the round trip.
 std::string site_keys(const DevPlan& plan, const DevNode& node) {
-  if (plan.regions.size() != plan.nodes.size()) return {};
+  if (plan.regions.empty() || plan.regions.size() != plan.nodes.size()) return {};
   const Region here = plan.regions.at(node.id - 1);
   std::string delays;
   for (const auto& other : plan.nodes) {

@@ -134,6 +134,7 @@ void run_until_none_is(const Missing& missing, const WorkloadModel& workload) {
 TEST(Workloads, EtcdUsesEveryOperationAndMeetsEveryRestriction) {
   Missing missing;
   missing.want_all<etcd::Op>();
+  missing.saw(etcd::Op::extension);  // only shards send it, and src/shard has a simulator of its own
   for (const auto error :
        {etcd::Error::user_empty, etcd::Error::no_space, etcd::Error::corrupt, etcd::Error::writer_not_listed})
     missing.names.insert(enumerators<etcd::Error>().at(error));
