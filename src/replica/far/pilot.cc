@@ -142,7 +142,7 @@ void Pilot::cut_tail(Env& env) {
 void Pilot::reach_tails() {
   for (const auto& [member, link] : soundings_.links()) {
     const Station& its = link.last.station;
-    if (its.witness && its.applied > flushes_.upto() && its.applied <= common_.state.applied().index)
+    if (its.witness && its.applied > common_.lineage.cut() && its.applied <= common_.state.applied().index)
       flushes_.checkpoint();
   }
 }
