@@ -94,7 +94,9 @@ void Pacer::link_lost(const Env& env) {
 }
 
 void Pacer::leader_is_gone(Env& env, Duration wait) {
-  begin_standing(env, wait);
+  // A leader that has resigned says so in each sounding, which must not put the election off.
+  if (const Reign now = reign(); std::exchange(gone_, now) != now || stands_left_ == 0)
+    begin_standing(env, wait);
   advise(env, {.gone = common_.leader, .gone_epoch = common_.epoch});
 }
 

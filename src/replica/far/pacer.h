@@ -71,6 +71,7 @@ class Pacer {
   Reign waived_;
   Instant waived_until_ = Instant::min();
   Reign lost_;
+  Reign gone_;
   unsigned stands_left_ = 0;
 };
 
