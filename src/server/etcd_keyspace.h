@@ -60,7 +60,11 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
   [[nodiscard]] std::uint64_t bytes_on_disk() const override { return node_.bytes_on_disk(); }
   [[nodiscard]] std::string unknown_to_release_0_1() const override;
   [[nodiscard]] std::string unknown_to_release_0_2() const override {
-    return node_.seating() != nullptr ? "a pool" : verifiable_log_in_use(node_);
+    if (node_.seating() != nullptr) return "a pool";
+    if (!node_.stateful().empty())
+      return "the keyspace '" + node_.stateful().begin()->second->config().name +
+             "', which runs no log protocol";
+    return verifiable_log_in_use(node_);
   }
   [[nodiscard]] Head head() const override {
     return {keyspace_.self(), keyspace_.leader(), keyspace_.epoch(), keyspace_.learner()};

@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
 """`quorate downgrade`. The rolling downgrade needs an earlier release's binary, so tests/upgrade runs it."""
 import sys
+import tempfile
 
-from cluster import QUORATE, run, stop, wait_for
+from cluster import QUORATE, free_port, run, stop, wait_for
+from dashboard import alone, verb
 from members import Member, Site, Writer, started
 
 
@@ -33,6 +35,13 @@ def a_downgrade_holds_new_features_back() -> None:
         member.verb('role', 'add', 'not-held-back')
         [other] = started(site.members('other'), '--protocol=zab')
         assert 'the protocol zab' in other.verb('downgrade', 'validate', '3.4', fails=True)
+
+
+def release_0_2_can_not_take_a_keyspace_by_gossip() -> None:
+    second = f'[[keyspace]]\nname = "carts"\nmodel = "redis"\nprotocol = "gossip"\nlisten = "127.0.0.1:{free_port()}"\n'
+    with tempfile.TemporaryDirectory() as folder, alone(folder, 'etcd', second) as endpoint:
+        told = verb(endpoint, 'downgrade', 'validate', '0.2')
+        assert told.returncode != 0 and "keyspace 'carts'" in told.stderr, told
 
 
 def replace(member: Member, program: str, writer: Writer) -> None:
@@ -67,4 +76,4 @@ def expect_one_state(members: list[Member]) -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(run([a_downgrade_holds_new_features_back]))
+    sys.exit(run([a_downgrade_holds_new_features_back, release_0_2_can_not_take_a_keyspace_by_gossip]))
