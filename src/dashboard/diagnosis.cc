@@ -130,7 +130,9 @@ class Doctor {
         find(Level::warning, "recovering",
              fmt::format("{} recovers keyspace {} from the other members.", name(member.node),
                          keyspace.keyspace),
-             "Its log was damaged. Wait for it, then check its disk: docs/guide/when-a-disk-fails.md.");
+             keyspace.has_leaders
+                 ? "Its log was damaged. Wait for it, then check its disk: docs/guide/when-a-disk-fails.md."
+                 : "It was away, is new, or has lost its state. Wait for it; its log tells which.");
       } else if (member.lag.value_or(0) > most_lag) {
         find(Level::warning, "lag",
              fmt::format("{} is {} entries behind in keyspace {}.", name(member.node), *member.lag,
@@ -166,8 +168,8 @@ class Doctor {
     find(Level::warning, "far_peer",
          fmt::format("{} is far from {}: a round trip takes {}, and keyspace {} elects after {}.", name(to),
                      name(from), in_words(trip), keyspace.keyspace, in_words(keyspace.election_timeout)),
-         fmt::format("Set election_timeout to {} or more, or move the members closer together.",
-                     in_words(10 * std::min<Duration>(trip, 1min))));
+         fmt::format("Set election_timeout = \"{}ms\" or more, or move the members closer together.",
+                     10 * std::min<Duration>(trip, 1min) / 1ms));
   }
 
   void room(const Replica& keyspace) {
