@@ -223,5 +223,24 @@ TEST_F(PeersTls, AJoiningNodeLearnsWhoItIs) {
   EXPECT_THAT(without.error(), HasSubstr("no certificates for peers"));
 }
 
+// The question waits for the handshake, and holds its connection. That holds the certificates.
+TEST_F(PeersTls, AReactorThatEndsDuringAHandshakeLeavesNothingBehind) {
+  const auto dial = context_of(tls::Side::client, authority.issue("new"), authority);
+  {
+    boost::asio::io_context ending;
+    tcp::acceptor acceptor(ending, {boost::asio::ip::address_v4::loopback(), 0});
+    tcp::socket silent(ending);
+    bool greeted = false;
+    acceptor.async_accept(
+        silent, [&](auto) { silent.async_wait(tcp::socket::wait_read, [&](auto) { greeted = true; }); });
+    const Address address{.host = "127.0.0.1", .port = acceptor.local_endpoint().port(), .tls = true};
+    ask(ending, {address, {}}, std::chrono::minutes(5), dial, nullptr,
+        [](const auto&) { FAIL() << "no answer is due"; });
+    while (!greeted) ending.run_one();
+    ASSERT_GT(dial.use_count(), 1);
+  }
+  EXPECT_EQ(dial.use_count(), 1);
+}
+
 }  // namespace
 }  // namespace quorate::net

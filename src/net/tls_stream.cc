@@ -4,6 +4,7 @@
 #include <deque>
 #include <optional>
 #include <span>
+#include <tuple>
 #include <utility>
 
 #include <boost/asio/post.hpp>
@@ -34,8 +35,8 @@ class TlsLink final : public std::enable_shared_from_this<TlsLink> {
 
   void read(Read read) {
     if (taken_ < plain_.size() || error_) {
-      return boost::asio::post(io_, [self = shared_from_this(), read = std::move(read)]() mutable {
-        self->deliver(std::move(read));
+      return boost::asio::post(io_, [hold = Hold(*this), read = std::move(read)]() mutable {
+        hold.completed()->deliver(std::move(read));
       });
     }
     const bool begins = !std::exchange(begun_, true) && context_->side() == tls::Side::client;
@@ -63,10 +64,30 @@ class TlsLink final : public std::enable_shared_from_this<TlsLink> {
   }
 
  private:
+  // How an operation holds the link. A writer that waits in the link holds the link's owner. So where the
+  // reactor ends and drops the operation that the writer waits for, the writer must go too.
+  class Hold {
+   public:
+    explicit Hold(TlsLink& link) : link_(link.shared_from_this()) {}
+    Hold(Hold&&) noexcept = default;
+    Hold(const Hold&) = delete;
+    Hold& operator=(Hold&&) = delete;
+    Hold& operator=(const Hold&) = delete;
+    ~Hold() {
+      if (link_) std::ignore = std::exchange(link_->writer_, nullptr);
+    }
+
+    [[nodiscard]] std::shared_ptr<TlsLink> completed() { return std::move(link_); }
+
+   private:
+    std::shared_ptr<TlsLink> link_;
+  };
+
   void read_below(Read read) {
     below_->read_some(
         cipher_.data(), cipher_.size(),
-        [self = shared_from_this(), read = std::move(read)](error_code error, std::size_t size) mutable {
+        [hold = Hold(*this), read = std::move(read)](error_code error, std::size_t size) mutable {
+          const auto self = hold.completed();
           if (!error) return self->received({self->cipher_.data(), size}, std::move(read));
           if (error == boost::asio::error::eof) self->why_ = self->channel_->hang_up();
           self->error_ = error;
@@ -78,7 +99,8 @@ class TlsLink final : public std::enable_shared_from_this<TlsLink> {
     if (ready_) return decrypt(cipher, std::move(read));
     aside_ = true;
     tls::shake_hands_aside(io_, tls::Whose::peers, channel_, cipher,
-                           [self = shared_from_this(), read = std::move(read)]() mutable {
+                           [hold = Hold(*this), read = std::move(read)]() mutable {
+                             const auto self = hold.completed();
                              self->aside_ = false;
                              self->decrypt({}, std::move(read));
                            });
@@ -126,16 +148,17 @@ class TlsLink final : public std::enable_shared_from_this<TlsLink> {
     if (!writer && channel_->output().empty()) return;
     sending_ = channel_->output();
     channel_->output_taken();
-    below_->write({boost::asio::buffer(*sending_)}, [self = shared_from_this(), writer = std::move(writer)](
-                                                        error_code error, std::size_t) mutable {
-      self->sending_.reset();
-      if (writer && (error || self->unsent_.empty())) {
-        writer(error, self->written_);
-      } else if (writer) {
-        self->writer_ = std::move(writer);
-      }
-      self->send_next();
-    });
+    below_->write({boost::asio::buffer(*sending_)},
+                  [hold = Hold(*this), writer = std::move(writer)](error_code error, std::size_t) mutable {
+                    const auto self = hold.completed();
+                    self->sending_.reset();
+                    if (writer && (error || self->unsent_.empty())) {
+                      writer(error, self->written_);
+                    } else if (writer) {
+                      self->writer_ = std::move(writer);
+                    }
+                    self->send_next();
+                  });
   }
 
   boost::asio::io_context& io_;
