@@ -10,8 +10,8 @@ namespace quorate::dashboard {
 namespace {
 
 constexpr Duration slow_flush = 50ms;
-constexpr std::uint64_t flushes_to_judge = 3;
-constexpr std::uint64_t pings_to_judge = 3;  // an idle link of a pool has only one, from a busy moment
+constexpr std::uint64_t flushes_to_judge = 10;  // one stall does not make a disk slow
+constexpr std::uint64_t pings_to_judge = 3;     // an idle link of a pool has only one, from a busy moment
 constexpr std::uint32_t flapping_losses = 3;
 constexpr std::uint32_t many_elections = 5;
 constexpr Duration most_drift = 1s;
