@@ -123,6 +123,8 @@ class Subject {
   // kind fills in what it has of them.
   virtual void describe(Replica& replica) = 0;
   [[nodiscard]] virtual KeysOf keys_of() const { return nullptr; }
+  // For recordings of a kind that is no replicated log: its message in a few words, without keys or values.
+  [[nodiscard]] virtual std::string explain(const Bytes& /*frame*/) const { return {}; }
 
   [[nodiscard]] virtual Asks asks() = 0;
   // For every request. `done` is not called once the subject is gone; an error means "try again".

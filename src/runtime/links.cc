@@ -42,6 +42,11 @@ std::expected<void, std::string> Links::serve(node::Node& node, const std::vecto
   return {};
 }
 
+std::uint64_t Links::losses_of(NodeId peer) const {
+  const auto found = losses_.find(peer);
+  return found == losses_.end() ? 0 : found->second;
+}
+
 void Links::announce(KeyspaceId channel, const Bytes& word) {
   for (const auto& peer : peers_.status()) {
     if (peer.connected) peers_.send(peer.id, channel, word);
@@ -69,6 +74,7 @@ void Links::received(NodeId from, KeyspaceId keyspace, Bytes frame) {
 void Links::take(NodeId from, KeyspaceId keyspace, const Bytes& frame) {
   if (std::exchange(unchecked_, false) && peers_.check_keys()) return;  // it may have come by a closed link
   if (listener_ && keyspace == channel_) return listener_(from, frame);
+  if (overheard_) overheard_(false, from, keyspace, frame);
   node_->receive(from, keyspace, frame);
 }
 
@@ -79,6 +85,7 @@ void Links::connection_changed(NodeId peer, bool connected) {
     return;
   }
   up_.erase(peer);
+  ++losses_[peer];
   const auto line = delays_.find(peer);
   if (line == delays_.end()) return node_->disconnected(peer);
   line->second.pass([this, peer] {

@@ -33,6 +33,11 @@ class Links final : private net::PeersHandler {
   [[nodiscard]] net::Peers& peers() { return peers_; }
   [[nodiscard]] bool is_up(NodeId peer) const { return up_.contains(peer); }
 
+  [[nodiscard]] std::uint64_t losses_of(NodeId peer) const;  // how often its link has gone down
+
+  // `call` sees each frame that goes or comes; null: nobody does.
+  using Overheard = std::function<void(bool sent, NodeId peer, KeyspaceId group, const Bytes& frame)>;
+  void overhear(Overheard call) { overheard_ = std::move(call); }
   // The frames of a channel that is no group go to `call`; null: they are dropped again.
   void tune_in(KeyspaceId channel, std::function<void(NodeId, const Bytes&)> call) {
     channel_ = channel;
@@ -45,7 +50,10 @@ class Links final : private net::PeersHandler {
   }
 
   // As node::Io has them.
-  void send(NodeId to, KeyspaceId group, Bytes frame) { peers_.send(to, group, std::move(frame)); }
+  void send(NodeId to, KeyspaceId group, Bytes frame) {
+    if (overheard_) overheard_(true, to, group, frame);
+    peers_.send(to, group, std::move(frame));
+  }
   void announce(KeyspaceId channel, const Bytes& word);
   void link(const node::Io::Addresses& peers);
   [[nodiscard]] std::string key_of(NodeId member) const { return keys_->of(member); }
@@ -74,7 +82,9 @@ class Links final : private net::PeersHandler {
   node::Node* node_ = nullptr;
   std::shared_ptr<Keys> keys_;
   std::set<NodeId> up_;
+  std::map<NodeId, std::uint64_t> losses_;
   std::set<NodeId> cut_;
+  Overheard overheard_;
   KeyspaceId channel_;
   std::function<void(NodeId, const Bytes&)> listener_;
   bool unchecked_ = false;  // members or their keys have changed since the links were checked

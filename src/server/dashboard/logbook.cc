@@ -90,6 +90,11 @@ runtime::Keyspace* Logbook::replica(const std::string& name) const {
   return row != nullptr ? pool_->replica(row->serial) : nullptr;
 }
 
+dashboard::Subject* Logbook::subject(const std::string& name) const {
+  const auto shown = shown_.find(name);
+  return shown == shown_.end() ? nullptr : shown->second.subject;
+}
+
 Meter& Logbook::meter_of(runtime::Keyspace& replica) const {
   if (replica.probe() == nullptr) replica.attach(std::make_shared<Meter>(replica));
   return static_cast<Meter&>(*replica.probe());

@@ -36,7 +36,8 @@ class Logbook {
   [[nodiscard]] std::vector<dashboard::Replica> placed() const;
   void learn_name(NodeId node, const std::string& name) { names_[node] = name.substr(0, 200); }
 
-  [[nodiscard]] runtime::Keyspace* replica(const std::string& name) const;  // null: there is none here
+  [[nodiscard]] runtime::Keyspace* replica(const std::string& name) const;   // null: there is none here
+  [[nodiscard]] dashboard::Subject* subject(const std::string& name) const;  // likewise
   [[nodiscard]] Meter& meter_of(runtime::Keyspace& replica) const;
 
  private:
@@ -46,7 +47,8 @@ class Logbook {
   };
   struct Watched {  // link
     bool up = false;
-    std::vector<Instant> losses{};
+    std::uint64_t lost = 0;               // times in all
+    std::vector<Instant> losses{};        // the latest
     std::vector<Duration> round_trips{};  // the latest
     std::uint64_t pings = 0;
   };

@@ -6,6 +6,7 @@
 
 #include "cluster/pool.h"
 #include "runtime/clock.h"
+#include "runtime/links.h"
 #include "server/dashboard/logbook.h"
 #include "server/dashboard/meter.h"
 
@@ -113,13 +114,17 @@ void Logbook::look_at_links() {
     const Duration delayed = delay == config_.site.delays.end() ? Duration() : 2 * delay->second;
     if (std::exchange(link.pings, pings) != pings)
       push(link.round_trips, Duration(peer.round_trip) + delayed);
-    if (std::exchange(link.up, peer.connected) == peer.connected) continue;
-    if (!peer.connected) push(link.losses, looked_at_);
-    if (link.losses.empty()) continue;  // it is up for the first time
-    note({.level = peer.connected ? Level::fine : Level::warning,
-          .kind = "link",
-          .about = peer.id,
-          .says = name_of(peer.id) + (peer.connected ? " is within reach again" : " is out of reach")});
+    // A link may have been lost and found since the last look.
+    const std::uint64_t lost = node_.wiring().losses_of(peer.id);
+    const std::uint64_t fresh = lost - std::exchange(link.lost, lost);
+    for (std::uint64_t each = 0; each < std::min<std::uint64_t>(fresh, kept); ++each)
+      push(link.losses, looked_at_);
+    const auto tell = [&](Level level, const char* words) {
+      note({.level = level, .kind = "link", .about = peer.id, .says = name_of(peer.id) + words});
+    };
+    const bool was_up = std::exchange(link.up, peer.connected);
+    if (fresh != 0 && (was_up || lost == fresh)) tell(Level::warning, " is out of reach");
+    if (peer.connected && lost != 0 && (fresh != 0 || !was_up)) tell(Level::fine, " is within reach again");
   }
 }
 
