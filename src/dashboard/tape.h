@@ -12,6 +12,7 @@
 namespace quorate::dashboard {
 
 inline constexpr Duration longest_recording = 10s;
+inline constexpr std::size_t most_recordings = 2;  // at once
 
 struct Take {
   enum class Kind : std::uint8_t { sent, received, appended, truncated, written, durable, state, leader };

@@ -8,7 +8,7 @@ import shutil
 import signal
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from typing import Any
@@ -153,11 +153,7 @@ def a_dev_cluster_has_buttons_and_is_recorded() -> None:
         for protocol in ('zab', 'paxos', 'multi_paxos', 'raft'):
             wait_for(protocol, lambda: page.status('dev', protocol=protocol) == 200, every=0.5)
             wait_for('the news', lambda: page('overview')['keyspaces'][0]['whole']['protocol'] == protocol)
-            with ThreadPoolExecutor(1) as recorder:
-                recording = recorder.submit(page, 'record', keyspace='default', ms=700)
-                while not recording.done():
-                    wait_for('a put', busy)
-                film = recording.result()
+            film = film_of(page, lambda: wait_for('a put', busy))
             assert 'VALUE' not in json.dumps(film), protocol
             assert {each['node'] for each in film if each['event'] == 'deliver'} == {1, 2, 3}, protocol
             assert all(at > each['t'] for each in film if each['event'] == 'send' for at in each['arrives'])
@@ -276,6 +272,18 @@ def shards_are_browsed_as_one_keyspace() -> None:
         edits(page, 'keys', 'new')
 
 
+def film_of(page: Dashboard, busy: Callable[[], object], keyspace: str = 'default') -> Any:
+    with ThreadPoolExecutor(1) as recorder:
+        recording = recorder.submit(page, 'record', keyspace=keyspace, ms=700)
+        while not recording.done():
+            busy()
+        return recording.result()
+
+
+def delivered(film: Any) -> set[str]:
+    return {each['says'].split()[0] for each in film if each['event'] == 'deliver'}
+
+
 def gossip_is_browsed_without_a_leader() -> None:
     with dev('--model', 'redis', '--protocol', 'gossip') as cluster:
         endpoint = cluster.endpoints()[0]
@@ -287,13 +295,16 @@ def gossip_is_browsed_without_a_leader() -> None:
         assert len(set(page.keys(shelf))) == 61 and page.keys(shelf, search='CAR') == ['0 cart']
         assert page.values(shelf, '0 cart') == ['apples = 3\n'] and page.values(shelf, '0 k7') == ['1']
         assert whole_of(page)['protocol'] == 'gossip' and not whole_of(page)['has_leaders']
-        wait_for('health', lambda: verb(endpoint, 'doctor').returncode == 0, 60, 0.3)
+        wait_for('health', lambda: verb(endpoint, 'doctor').returncode == 0, 90, 0.3)
+        film = film_of(page, lambda: client('SET', 'SECRET', 'SECRET'))
+        assert {'Put', 'Stored'} <= delivered(film) and 'SECRET' not in json.dumps(film), delivered(film)
 
 
 def a_chain_shows_its_blocks_and_who_is_down() -> None:
     with dev('--model', 'ethereum', '--protocol', 'pos') as cluster:
         page = Dashboard(cluster.endpoints()[0])
         wait_for('a block', lambda: page.keys('blocks')[-2:] == ['1', '0'], 60, 0.3)
+        wait_for('a block on film', lambda: 'NewBlock' in delivered(page('record', keyspace='default', ms=1500)), 60)
         os.kill(cluster.nodes[3]['pid'], signal.SIGKILL)
         assert 'n4 is down' in page.finds('one_failure')['says']
 

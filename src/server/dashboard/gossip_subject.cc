@@ -1,6 +1,7 @@
 // Redis's keys under gossip, as this node has them. It needs no other node, so it shows only the keys that
 // this one holds.
 #include "api/redis/port.h"
+#include "core/message_name.h"
 #include "eventual/group.h"
 #include "proof/text.h"
 #include "server/dashboard/log_subject.h"
@@ -29,6 +30,13 @@ class GossipSubject final : public dashboard::Subject {
         {"N, R, W", fmt::format("{}, {}, {}", site().charter.current.copies, quorum.r, quorum.w)},
         {"rows at one node", std::to_string(site().store.totals().rows)},
         {"ring", site().charter.moving() ? "moves" : "rests"}};
+  }
+  std::string explain(const Bytes& bytes) const override {
+    const auto frame = codec::decode<eventual::Frame>(bytes);
+    if (!frame) return "Malformed";
+    if (frame->messages.empty()) return "Status";
+    const std::size_t more = frame->messages.size() - 1;
+    return name_in(frame->messages.front()) + (more == 0 ? "" : fmt::format(" more={}", more));
   }
   dashboard::Asks asks() override { return asks_of(port_); }
   void log_in(const dashboard::Login& login,

@@ -1,5 +1,6 @@
 // The blocks of a ledger, the latest first. Whoever reaches the port may read them all, as by JSON-RPC.
 #include "api/ethereum/text.h"
+#include "ledger/explain.h"
 #include "models/ethereum/books.h"
 #include "proof/text.h"
 #include "server/dashboard/log_subject.h"
@@ -19,6 +20,7 @@ class LedgerSubject final : public dashboard::Subject {
                      {"transactions", std::to_string(books_.store().meta.transactions)}};
     if (more_) more_(replica);
   }
+  std::string explain(const Bytes& frame) const override { return ledger::explain(frame); }
   dashboard::Asks asks() override { return dashboard::Asks::nothing; }
   void log_in(const dashboard::Login&, LoggedIn done) override {
     done(dashboard::Viewer{dashboard::Viewer::Rank::admin});

@@ -9,7 +9,6 @@ namespace {
 
 constexpr std::uint64_t looks_a_second = 128;
 constexpr std::size_t longest_looked_at = 256U << 10U;
-constexpr std::size_t most_recorders = 2;
 constexpr std::size_t most_elections = 64;
 
 }  // namespace
@@ -89,7 +88,8 @@ void Meter::leader_changed(NodeId leader, Epoch epoch) {
 }
 
 bool Meter::begin_tape(std::uint64_t id) {
-  if (recorders_.size() >= most_recorders || !recorders_.try_emplace(id, keyspace_, keys_of).second)
+  if (recorders_.size() >= dashboard::most_recordings ||
+      !recorders_.try_emplace(id, keyspace_, keys_of).second)
     return false;
   return records = true;
 }

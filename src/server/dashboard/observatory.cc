@@ -158,9 +158,15 @@ void Observatory::tape(NodeId asker, std::uint64_t id, const std::string& keyspa
     Bytes frame = codec::encode(observed::Message(observed::Taped{id, std::move(tape)}));
     asker == node_.id() ? receive(asker, frame) : node_.send(asker, observed::channel(), std::move(frame));
   };
-  if (Meter* its = meter(); its == nullptr || node_.halted() || !its->begin_tape(id))
-    return answer(std::nullopt);
-  later(std::clamp<Duration>(length, 0s, dashboard::longest_recording), [meter, answer, id] {
+  Meter* found = meter();
+  if (node_.halted()) return answer(std::nullopt);
+  length = std::clamp<Duration>(length, 0s, dashboard::longest_recording);
+  if (wiretap_.can_record(keyspace)) {  // first: gossip has a log too, but only for its members
+    if (!wiretap_.begin_tape(id, keyspace)) return answer(std::nullopt);
+    return later(length, [this, answer, id] { answer(wiretap_.end_tape(id)); });
+  }
+  if (found == nullptr || !found->begin_tape(id)) return answer(std::nullopt);
+  later(length, [meter, answer, id] {
     Meter* its = meter();
     answer(its != nullptr ? its->end_tape(id) : std::nullopt);
   });

@@ -9,6 +9,7 @@
 
 #include "dashboard/tape.h"
 #include "server/dashboard/logbook.h"
+#include "server/dashboard/wiretap.h"
 
 namespace quorate::server {
 
@@ -57,6 +58,7 @@ class Observatory {
 
   runtime::Node& node_;
   Logbook logbook_;
+  Wiretap wiretap_{node_, logbook_};
   std::unique_ptr<Workshop> workshop_;
   std::map<dashboard::Span, Surveying> surveys_;
   std::map<std::uint64_t, Recording> recordings_;

@@ -4,12 +4,10 @@
 #include <vector>
 
 #include "dashboard/subject.h"
-#include "dashboard/tape.h"
 #include "node/keyspace.h"
+#include "server/dashboard/reel.h"
 
 namespace quorate::server {
-
-[[nodiscard]] dashboard::WallTime wall_time();
 
 class Recorder {
  public:
@@ -22,21 +20,16 @@ class Recorder {
   void leader_changed(NodeId leader, Epoch epoch);
   void stepped();
 
-  [[nodiscard]] dashboard::Tape finish();
+  [[nodiscard]] dashboard::Tape finish() { return reel_.finish(); }
 
  private:
-  bool add(dashboard::Take take, std::size_t work = 0);  // false: it is full
   void append(const Entry& entry);
   [[nodiscard]] std::string words_of(const Bytes& frame) const;
 
   node::Keyspace& keyspace_;
   dashboard::Subject::KeysOf keys_of_;
-  Instant begun_;
-  dashboard::Tape tape_;
-  std::vector<std::pair<std::size_t, Bytes>> unexplained_;  // takes of this step, with their frames
-  std::string state_;
-  Index applied_;
-  std::size_t work_ = 0;
+  Reel reel_;
+  std::vector<std::pair<dashboard::Take*, Bytes>> unexplained_;  // takes of this step, with their frames
 };
 
 }  // namespace quorate::server
