@@ -117,8 +117,10 @@ class Pods:
         return subprocess.run([QUORATE, *words, f'--endpoints={self.hosts.format(0)}:{self.port}', '--command-timeout=30'],
                               text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False).stdout
 
-    def voters(self) -> int:
-        return [each['stage'] for each in json.loads(self.verb('keyspace', 'list', '--json'))['keyspaces'][0]['replicas']].count('voting')
+    def voters(self) -> set[int]:
+        """How many the keyspace has, and the directory. Each grows by itself."""
+        survey = json.loads(self.verb('keyspace', 'list', '--json'))
+        return {[each['stage'] for each in group['replicas']].count('voting') for group in (survey['keyspaces'][0], survey['directory'])}
 
     def forget_record(self) -> None:
         with self.lock:
@@ -160,8 +162,8 @@ def pods_follow_the_scale(pods: Pods) -> None:
     pods.scale(1)
     assert pods.verb('put', 'k', 'v') == 'OK\n'
     pods.scale(3)
-    wait_for('three voters', lambda: pods.voters() == 3)
-    assert pods.begin(2, 'leave').wait(60) == 0 and pods.voters() == 3  # a pod that only restarts
+    wait_for('three voters', lambda: pods.voters() == {3})
+    assert pods.begin(2, 'leave').wait(60) == 0 and pods.voters() == {3}  # a pod that only restarts
     pods.stop(0)
     wait_for('its death', lambda: all('quorate-0 is dead' in pods.log(number) for number in (1, 2)), 90)
     pods.replicas, looks = 1, pods.looks
@@ -174,7 +176,7 @@ def pods_follow_the_scale(pods: Pods) -> None:
     for number, leaving in [(number, pods.begin(number, 'leave')) for number in (1, 2)]:
         assert leaving.wait(90) == 0 and 'has removed this member' in pods.log(number)
         assert pods.running.pop(number).wait(60) == 3
-    assert pods.verb('put', 'l', 'w') == 'OK\n' and pods.voters() == 1
+    assert pods.verb('put', 'l', 'w') == 'OK\n' and pods.voters() == {1}
     pods.scale(2)  # on the volume of a removed node
     assert pods.verb('get', 'k', '--print-value-only') == 'v\n'
 
@@ -182,7 +184,7 @@ def pods_follow_the_scale(pods: Pods) -> None:
 def no_lost_volume_or_record_makes_a_second_cluster(pods: Pods) -> None:
     pods.scale(3)
     assert pods.verb('put', 'k', 'v') == 'OK\n'
-    wait_for('three voters', lambda: pods.voters() == 3)
+    wait_for('three voters', lambda: pods.voters() == {3})
     pods.stop(0, 1, 2)
     shutil.rmtree(pods.folder / 'volume0')
     pods.replicas = 1
