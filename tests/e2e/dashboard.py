@@ -67,9 +67,10 @@ class Dashboard:
         return self.status('edit', shelf=shelf, key=encoded(key), stamp=stamp, value=encoded(value or ''),
                            delete=value is None)
 
-    def finds(self, kind: str) -> Any:
-        return wait_for(f'the finding {kind}', lambda: next(
-            (each for each in self('overview')['findings'] if each['kind'] == kind), None), 60, 0.3)
+    def finds(self, kind: str, says: str = '') -> Any:
+        """Another finding of that kind may come first, and pass."""
+        return wait_for(f'the finding {kind} {says}', lambda: next(
+            (each for each in self('overview')['findings'] if each['kind'] == kind and says in each['says']), None), 60, 0.3)
 
     def tells(self, says: str) -> None:
         wait_for(f'the event "{says}"', lambda: any(says in each['event']['says'] for each in self('overview')['events']),

@@ -43,7 +43,12 @@ window.fetch = async (url, how) => {
 
 class Page(browser.Browser):
     def until(self, condition: str) -> Any:
-        return wait_for(condition, lambda: self.run('return ' + condition), 60, 0.25)
+        def look() -> Any:
+            try:
+                return self.run('return ' + condition)
+            except AssertionError as error:  # the driver refuses a script while the page moves to another node
+                raise ValueError(error) from error
+        return wait_for(condition, look, 60, 0.25)
 
     def says(self, words: str, where: str = 'main') -> None:
         self.until(f'document.querySelector({json.dumps(where)})?.textContent.includes({json.dumps(words)})')
@@ -85,11 +90,13 @@ def the_first_minute(page: Page) -> None:
         page.choose('Record an election')
         page.until(f"{FRAME}?.querySelector('.time')?.textContent")
         assert page.run(f"return {FRAME}.querySelector('#legend').textContent.includes('Vote')")
-        moments = []
-        for key in (RIGHT, RIGHT, LEFT):
+
+        def step(key: str) -> str:
             page.press(key)
-            moments.append(page.run(f"return {FRAME}.querySelector('.time').textContent"))
-        assert moments[0] == moments[2] != moments[1], moments
+            return str(page.run(f"return {FRAME}.querySelector('.time').textContent"))
+        first = step(RIGHT)
+        wait_for('a later moment', lambda: step(RIGHT) != first)  # several may lie in one microsecond
+        assert step(LEFT) == first
         page.is_sound('messages')
 
         page.visit(f'http://{one}/ui/#health')
