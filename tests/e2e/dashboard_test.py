@@ -72,7 +72,7 @@ def keys_are_paged_searched_and_read_only() -> None:
         assert [page.fetch('GET', path)[0] for path in ('/ui', '/ui/', '/ui/api/overview', '/ui/x')] == [302, 200, 405, 404]
         assert "default-src 'none'" in page.fetch('GET', '/ui/')[2]['content-security-policy']
         gateway.put('large', 'x' * 850_000)
-        assert 'of its quota' in page.finds('quota')['says']
+        page.finds('quota', 'of its quota')
     with alone(TEMPORARY, 'etcd', node='dashboard = "off"') as endpoint:
         assert Dashboard(endpoint).fetch('GET', '/ui/')[0] == 404
         assert 'it has no dashboard' in verb(endpoint, 'doctor').stderr
@@ -108,7 +108,7 @@ def users_see_what_they_may_also_without_a_quorum() -> None:
 
         pool['n2'].kill()
         pool['n3'].kill()
-        assert 'n2 and n3 are down' in root.finds('no_quorum')['says']
+        root.finds('no_quorum', 'n2 and n3 are down')
         late = Dashboard(endpoint, 'late', 'his')  # who has never logged in
         assert late.keys('keys') == ['app/'] and late.keys('keys', search='VALUE') == ['app/setting']
         assert late.status('item', shelf='keys', key=encoded('payroll/boss')) == 403
@@ -145,7 +145,7 @@ def a_dev_cluster_has_buttons_and_is_recorded() -> None:
         page.tells('n2 is within reach again')
         pid = cluster.nodes[2]['pid']
         page('dev', deed='kill', node=3)
-        assert 'n3 is down' in page.finds('one_failure')['says']
+        page.finds('one_failure', 'n3 is down')
         wait_for('its end', lambda: not alive(pid))
         page('dev', deed='start', node=3)
         page.tells('n3 is within reach again')
@@ -306,7 +306,7 @@ def a_chain_shows_its_blocks_and_who_is_down() -> None:
         wait_for('a block', lambda: page.keys('blocks')[-2:] == ['1', '0'], 60, 0.3)
         wait_for('a block on film', lambda: 'NewBlock' in delivered(page('record', keyspace='default', ms=1500)), 60)
         os.kill(cluster.nodes[3]['pid'], signal.SIGKILL)
-        assert 'n4 is down' in page.finds('one_failure')['says']
+        page.finds('one_failure', 'n4 is down')
 
 
 def distance_is_no_trouble_where_time_outs_follow_it() -> None:
