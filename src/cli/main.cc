@@ -29,8 +29,8 @@ constexpr ClientVerb other_verbs[] = {
 void print_usage(std::FILE* out) {
   std::fprintf(
       out,
-      "quorate: replicated keyspaces, each a consensus protocol and a data model; etcd's clients "
-      "work unchanged\n\n"
+      "quorate: replicated keyspaces, each a consensus protocol and a data model.\n"
+      "The clients of etcd, ZooKeeper, Consul, Redis and Ethereum work unchanged.\n\n"
       "USAGE\n  quorate VERB [OPTIONS]        quorate help VERB tells more; its common options may stand\n"
       "                                in front of VERB, too\n"
       "  quorate --name n0 ...         etcd's own flags: the same as quorate serve --name n0 ...\n");
