@@ -313,9 +313,12 @@ class Doctor {
     const std::size_t nodes = overview_.nodes.size();
     const std::int64_t spare =
         keyspaces.empty() ? 0 : std::ranges::min_element(keyspaces, {}, &KeyspaceView::spare)->spare;
-    const std::string answer = nodes == 1 ? "The node answers" : fmt::format("All {} nodes answer", nodes);
-    const std::string serve = keyspaces.size() == 1
-                                  ? "the keyspace has its quorum"
+    const std::string answer = nodes == 1   ? "The node answers"
+                               : nodes == 2 ? "Both nodes answer"
+                                            : fmt::format("All {} nodes answer", nodes);
+    const std::string serve = keyspaces.size() == 1 ? "the keyspace has its quorum"
+                              : keyspaces.size() == 2
+                                  ? "both keyspaces have their quorum"
                                   : fmt::format("all {} keyspaces have their quorum", keyspaces.size());
     return {Level::fine, "healthy",
             spare <= 0 ? fmt::format("{}, and {}.", answer, serve)
