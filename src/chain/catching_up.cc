@@ -43,6 +43,7 @@ void Follower::await(Peer& peer, std::uint64_t weight) {
 }
 
 bool Follower::awaits_proof(Instant now) const {
+  if (now >= proof_due_) return false;
   return std::ranges::any_of(peers_, [&](const auto& each) {
     const Peer& peer = each.second;
     return now < peer.claim.until && std::max(ledger_.top().weight, peer.shown) < peer.claim.weight;
@@ -90,6 +91,8 @@ void Follower::on(Env& env, NodeId from, const Hello& greeting, Out& out) {
   } else if (ahead && !open) {
     await(peer, greeting.weight);
   }
+  // It asks for no more headers now, and the node that has shown the work may be gone.
+  if (ledger_.top().weight < proven_work_ && greeting.weight >= proven_work_ && lags()) host_->outrun(from);
   if (greeting.height > ledger_.base() || !hosted()) return want(env, from, greeting.head.str(), out);
   if (ahead) ask_for_chain(env, from, out);
 }
@@ -176,8 +179,9 @@ void Follower::on(Env& env, NodeId from, const Blocks& answer, Out& out) {
   }
   supplied_until_ = supplied;
   if (supplier_ == from) supplier_ = {};
-  if (!rest.empty() && !walk(env, from, rest)) return;
   Peer& peer = peers_[from];
+  const std::uint64_t shown = peer.shown;
+  if (!rest.empty() && !walk(env, from, rest)) return;
   Helping news;
   for (const Block& block : answer.blocks) {
     const Ledger::Known* known = ledger_.find(id_of(block));  // no other body was checked
@@ -186,6 +190,7 @@ void Follower::on(Env& env, NodeId from, const Blocks& answer, Out& out) {
   if (news.full()) {
     peer.claim.reached = news.blocks.back().height;
     peer.claim.until = env.now + settings_.round_trip * time_for_proof;
+    if (fresh.full() || peer.shown > shown) proof_due_ = peer.claim.until;
   }
   if (!answer.more) return;
   const Block& last = answer.blocks.back();
@@ -218,15 +223,18 @@ bool Follower::walk(Env& env, NodeId from, std::span<const Block> blocks) {
     rival.id = id_of(block);
     rival.known = *std::move(next);
   }
-  peers_[from].shown = rival.known.weight;
+  peers_[from].shown = std::max(peers_[from].shown, rival.known.weight);
   if (rival.known.weight <= ledger_.top().weight) return true;
   if (rival.deep) {
     threaten(env, rival.known.weight);
     return false;
   }
   if (rival.known.tally.final <= (by_chance() ? rival.fork : ledger_.height())) return true;
+  if (!outrun()) proof_due_ = env.now + settings_.round_trip * time_for_proof;
   if (by_chance()) proven_work_ = std::max(proven_work_, rival.known.weight);
   if (!by_chance()) proven_ = std::max(proven_, rival.known.tally.final);
+  // Each new block would have it send these headers again. A slow node would do nothing but check them.
+  peers_[from].not_before = env.now + std::max<Duration>(settings_.round_trip * time_for_proof, 2s);
   host_->outrun(from);
   return by_chance();  // then the heaviest counts, so all of it is wanted
 }

@@ -168,7 +168,7 @@ class Follower {
   };
   struct Peer {
     Claim claim;
-    std::uint64_t shown = 0;  // the weight of the headers that it has brought
+    std::uint64_t shown = 0;  // the weight of the heaviest headers that it has brought
     std::optional<Instant> heard;
     Instant not_before;             // it is asked for its chain
     std::optional<WantChain> more;  // to be asked for, when the host has got on
@@ -223,6 +223,7 @@ class Follower {
   Instant quiet_until_;                   // the first word of a member was that it is ahead
   std::uint64_t proven_ = 0;              // final, by the headers of another node
   std::uint64_t proven_work_ = 0;
+  Instant proof_due_;  // of more work than that. Words do not put it off, for they can be said again
   std::optional<Threat> threat_;
 };
 

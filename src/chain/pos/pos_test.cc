@@ -52,6 +52,25 @@ TEST(ProofOfStake, ProposersAreDrawnInProportionToTheirStake) {
   EXPECT_EQ(node.wins_of_1000(4), 0);
 }
 
+TEST(ProofOfStake, NoProducerChangesTheLotByItsBlocks) {
+  Validator one({1, 1, 1, 1}), other({1, 1, 1, 1});
+  other.slot = 1;  // so all its blocks differ
+  one.grow_to(12);
+  other.grow_to(12);
+  for (std::uint64_t slot = 20; slot < 60; ++slot)
+    EXPECT_EQ(one.proposer(one.head(), slot), other.proposer(other.head(), slot));
+}
+
+TEST(ProofOfStake, ABlockComesAtMostHalfASlotEarly) {
+  Validator node({1, 1, 1, 1});
+  chain::Block block = node.next();
+  node.seal(block, 1);
+  node.env.now = Instant(19ms);
+  EXPECT_FALSE(node.follows(block));
+  node.env.now = Instant(20ms);
+  EXPECT_TRUE(node.follows(block));
+}
+
 TEST(ProofOfStake, OnlyTheWinnerOfASlotMayFillIt) {
   Validator node({1, 1, 1, 0});
   chain::Block block = node.block_of(NodeId(4), 1);
