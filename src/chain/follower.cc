@@ -132,6 +132,7 @@ std::optional<Ledger::Known> Follower::examine(const Block& block, const Ledger:
     known.tally.electorate = codec::encode(Electorate{electorate_of(before).forward, block.report->stakes});
   }
   if (!tally(known, parent)) return std::nullopt;
+  host_->amend(known, before);
   return known;
 }
 

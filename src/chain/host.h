@@ -30,6 +30,8 @@ class Host {
   [[nodiscard]] virtual std::optional<Report> report(std::uint64_t height) const = 0;
   [[nodiscard]] virtual bool fits(const Block& block) const = 0;  // its bounds; the body may be missing
   virtual void fill(Block& block, const Ledger& ledger) = 0;      // which follows the head
+  // It may take holders out of the electorate behind a block that counts. All nodes must do the same.
+  virtual void amend(Ledger::Known& /*known*/, const Tally& /*before*/) const {}
 
   // Its keys.
   [[nodiscard]] virtual NodeId identity() const = 0;  // as a producer

@@ -34,6 +34,7 @@ std::string fill_in(model::Terms& terms, const registry::Chain& chain) {
       return fmt::format("{} must be from {} to {}", each.name, each.least, each.most);
   }
   if (work) {
+    if (!terms.dismissals.empty()) return fmt::format("dismissals is not for the protocol {}", chain.name);
     if (terms.validators.empty() && !terms.minimum_stake) return {};
     return fmt::format("{} is not for the protocol {}", terms.minimum_stake ? "minimumStake" : "validators",
                        chain.name);

@@ -21,7 +21,7 @@ struct Charter {
   const registry::Chain* chain = nullptr;
   model::Genesis genesis;  // with the contract of the stakes
   model::Terms terms;      // with the defaults filled in
-  Hash hash;               // of all this: blocks and signatures count on this chain alone
+  Hash hash;               // of all but the dismissals: blocks and signatures count on this chain alone
 
   // The error names the field of genesis.json.
   [[nodiscard]] static std::expected<Charter, std::string> of(const registry::Chain& chain,

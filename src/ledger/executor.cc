@@ -1,5 +1,6 @@
 #include "ledger/executor.h"
 
+#include "ledger/dismissals.h"
 #include "ledger/stakes.h"
 #include "models/ethereum/builder.h"
 
@@ -41,6 +42,12 @@ std::expected<void, std::string> Executor::open() {
     report_ = own_value<chain::Report>(draft_, key::report);
     if (root_.block.report) make_report();  // a state that was received begins with such a block
   }
+  const model::Terms& terms = setup_.charter.terms;
+  const std::string before = own_row(draft_, key::dismissals);
+  const auto dismissals = dismissals_row(terms, before, root_.block.height);
+  if (!dismissals) return std::unexpected(dismissals.error());
+  if (*dismissals != before) draft_.put(own_table, key::dismissals, *dismissals);
+  strike_dismissed(terms, root_, root_.block.height);  // one at the very next block may be new
   head_ = store_.last;
   write();
   if (on_change) on_change(true);
@@ -95,6 +102,9 @@ Stepwise<bool> Executor::execute(Known known) {
   } else {
     const model::Store::View state(store_, block.height);
     model::World world(state);
+    for (const auto& [from, validator] : setup_.charter.terms.dismissals) {
+      if (from == block.height) unstake_all(world, state, validator, header.timestamp);
+    }
     tell_stakes(world, block, known.tally, setup_.charter.power() == Power::votes);
     header.state_root = co_await store_.commit(world, header.state_root, pace_);
   }

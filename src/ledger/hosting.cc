@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "ledger/dismissals.h"
 #include "ledger/stakes.h"
 
 namespace quorate::ledger {
@@ -31,7 +32,7 @@ bool Hosting::fits(const chain::Block& block) const {
   for (const Bytes& each : block.body) bytes += each.size();
   return block.body.size() <= model::most_in_bundle && bytes <= model::most_bundle_bytes &&
          block.transactions.empty() && block.parent.size() == Hash::size && block.root.size() <= Hash::size &&
-         block.beneficiary.size() == Address::size &&
+         has_dismissals_mark(setup_.charter.terms, block) &&
          block.seal.size() <= (setup_.charter.power() == Power::stake ? most_seal_bytes : 128) &&
          (!block.report || fits(*block.report));
 }
@@ -46,8 +47,13 @@ bool Hosting::fits(const chain::Report& report) const {
 }
 
 void Hosting::fill(chain::Block& block, const chain::Ledger& ledger) {
-  block.beneficiary = Bytes::copy(account_.value_or(Address()).view());
+  block.beneficiary = Bytes::copy(
+      dismissals_mark(setup_.charter.terms, block.height).append(account_.value_or(Address()).view()));
   block.body = unplaced(ledger);
+}
+
+void Hosting::amend(Known& known, const chain::Tally& before) const {
+  strike_dismissed(setup_.charter.terms, known, before.reported);
 }
 
 // A transaction stays in the pool until it is executed. So what a reorganisation undoes is simply due again.

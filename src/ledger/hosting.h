@@ -24,6 +24,7 @@ class Hosting : public chain::Host {
   }
   [[nodiscard]] bool fits(const chain::Block& block) const override;
   void fill(chain::Block& block, const chain::Ledger& ledger) override;
+  void amend(Known& known, const chain::Tally& before) const override;
 
   [[nodiscard]] NodeId identity() const override { return identity_; }
   [[nodiscard]] Bytes sign(NodeId as, std::string_view text) const override;

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "ledger/dismissals.h"
 #include "node/node.h"
 
 namespace quorate::ledger {
@@ -32,12 +33,24 @@ class Participant::Host final : public Hosting {
                             its.resume();
                           });
   }
+  bool fits(const chain::Block& block) const override {
+    if (has_dismissals_mark(its_.charter().terms, block)) return Hosting::fits(block);
+    if (const Instant now = its_.node().io().env().now; now >= silent_until_) {
+      silent_until_ = now + 60s;
+      its_.say(false,
+               fmt::format("block {} was made under other dismissals than this node has, and is refused. "
+                           "Give all nodes the same config.quorate.dismissals",
+                           block.height));
+    }
+    return false;
+  }
   void outrun(NodeId by) override { its_.sources_.insert(by); }
   void warn(const std::string& words) override { its_.say(false, words); }
   void alarm(const std::string& words) override { its_.sound_alarm(words); }
 
  private:
   Participant& its_;
+  mutable Instant silent_until_;  // about other dismissals
 };
 
 Participant::Participant(node::Node& node, node::Opened opened, Setup setup)

@@ -23,6 +23,7 @@ inline constexpr const char* root = "root";
 inline constexpr const char* sum = "sum";
 inline constexpr const char* report = "report";
 inline constexpr const char* alarm = "alarm";
+inline constexpr const char* dismissals = "dismissals";
 inline constexpr const char* install = "install";
 inline constexpr const char* bodies = "B";
 inline constexpr const char* changes = "C";

@@ -11,9 +11,11 @@ Address system_address() { return Address::of(~Word(1)); }
 
 // The contract bounds its loops, so this needs no pauses.
 std::optional<std::string> call_stakes(model::World& world, const Address& caller, const std::string& input,
-                                       const Word& value = {}) {
+                                       const Word& value = {}, std::uint64_t time = 0) {
   models::Pace unlimited;
-  model::Machine machine({}, unlimited);
+  model::Environment block;
+  block.timestamp = time;
+  model::Machine machine(block, unlimited);
   model::Call call;
   call.caller = caller;
   call.recipient = call.code = stakes_address();
@@ -77,6 +79,10 @@ void tell_stakes(model::World& world, const chain::Block& block, const chain::Ta
   if (delegates) tell(call_of("produce(uint64)", {block.producer.value}));
   for (const Bytes& key : tally.convicted) tell(call_of("slash(address)", {Word::of(key.view())}));
   if (block.report) tell(call_of("report()"));
+}
+
+void unstake_all(model::World& world, const model::Source& state, const Address& holder, std::uint64_t time) {
+  call_stakes(world, holder, call_of("unstake(uint256)", {holder_in(state, holder).stake}), {}, time);
 }
 
 std::optional<model::Genesis::Allocation> first_stakes(const model::Terms& terms) {

@@ -42,6 +42,9 @@ struct Candidate {
 // Tells the contract what a block's header says. It takes a few microseconds for each name.
 void tell_stakes(model::World& world, const chain::Block& block, const chain::Tally& tally, bool delegates);
 
+// As if the holder had called unstake() with all that it has in `state`, at that time in seconds.
+void unstake_all(model::World& world, const model::Source& state, const Address& holder, std::uint64_t time);
+
 // The contract with the first validators. Nothing: it refuses one of them.
 [[nodiscard]] std::optional<model::Genesis::Allocation> first_stakes(const model::Terms& terms);
 

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "ledger/charter.h"
+#include "ledger/dismissals.h"
 #include "ledger/state_sum.h"
 #include "models/ethereum/test_support.h"
 
@@ -149,6 +150,37 @@ TEST(Charter, ATermIsHonouredOrRefused) {
   EXPECT_THAT(flaw("dpos", {.validators = {{Holders::account(0), 1}}}), HasSubstr("below minimumStake"));
   EXPECT_THAT(flaw("pow", {.validators = one}), HasSubstr("validators is not for"));
   EXPECT_THAT(flaw("pow", {}), HasSubstr("difficulty"));
+  EXPECT_THAT(flaw("pow", {.dismissals = {{5, Holders::account(0)}}}), HasSubstr("dismissals is not for"));
+}
+
+TEST(Charter, NoSeatIsFreeAtFirst) {
+  const Word stake = model::power(10, 18);
+  const model::Terms terms{.validators = {{Holders::account(0), stake}, {Holders::account(1), stake}}};
+  EXPECT_EQ(Charter::of(*registry::find_chain("dpos"), with_terms(terms)).value().terms.seats, 2U);
+}
+
+TEST(Dismissals, ThoseThatHaveTakenEffectNeverChange) {
+  const model::Terms none, one{.dismissals = {{10, Holders::account(0)}}};
+  const std::string row = dismissals_row(one, "", 9).value();
+  EXPECT_THAT(dismissals_row(one, "", 10).error(), HasSubstr("block 10 is final here without it"));
+  EXPECT_EQ(dismissals_row(one, row, 500), row);
+  EXPECT_EQ(dismissals_row(none, row, 8), "");
+  EXPECT_THAT(dismissals_row(none, row, 9).error(), HasSubstr("lacks one at block 10"));
+}
+
+TEST(Dismissals, AReportOnAnEarlierStateBringsNobodyBack) {
+  const auto left = [](std::uint64_t height, std::uint64_t reported) {
+    chain::Ledger::Known known{reporting()};
+    known.block.height = height;
+    known.tally = chain::first_tally({{NodeId(1), 1, Bytes::copy(Holders::account(0).view())},
+                                      {NodeId(2), 1, Bytes::copy(Holders::account(1).view())}});
+    strike_dismissed({.dismissals = {{10, Holders::account(0)}}}, known, reported);
+    return electorate_of(known.tally).forward.size();
+  };
+  EXPECT_EQ(left(8, 4), 2U);
+  EXPECT_EQ(left(9, 4), 1U);
+  EXPECT_EQ(left(30, 9), 1U);
+  EXPECT_EQ(left(30, 10), 2U) << "it has staked again";
 }
 
 TEST(StateSum, DependsOnTheRowsAndNotOnTheirWay) {

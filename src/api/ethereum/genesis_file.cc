@@ -58,7 +58,7 @@ model::Genesis::Allocation read_allocation(const Given& given) {
 
 model::Terms read_terms(const Given& given) {
   given.has_only({"blockMilliseconds", "depth", "seats", "missedTurns", "unbondingSeconds", "minimumStake",
-                  "validators"});
+                  "validators", "dismissals"});
   const auto positive = [&given](const char* key) {
     const Given field = given.field(key);
     if (field && !field.word()) field.fail("must not be 0");
@@ -76,6 +76,14 @@ model::Terms read_terms(const Given& given) {
     if (!address) validators.field(key).fail("is no address: one has 40 hexadecimal digits");
     if (!terms.validators.emplace(*address, validators.field(key).word()).second)
       validators.field(key).fail("is there twice");
+  }
+  const Given dismissals = given.field("dismissals");
+  for (std::size_t i = 0; i < dismissals.size(); ++i) {
+    dismissals[i].has_only({"block", "validators"});
+    const Given block = dismissals[i].field("block"), gone = dismissals[i].field("validators");
+    if (block.number() == 0) block.fail("must not be 0");
+    if (gone.size() == 0) gone.fail("must list an address");
+    for (std::size_t j = 0; j < gone.size(); ++j) terms.dismissals.emplace(block.number(), gone[j].address());
   }
   return terms;
 }

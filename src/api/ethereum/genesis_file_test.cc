@@ -41,6 +41,8 @@ TEST(GenesisFile, ARefusalNamesTheField) {
       {file_with(R"(, "pragueTime": 0)", ""), "config.pragueTime is not supported"},
       {file_with(R"(, "berlinBlock": 5)", ""), "config.berlinBlock must be 0"},
       {file_with(R"(, "clique": {})", ""), "config.clique must be removed"},
+      {file_with(R"(, "quorate": {"dismissals": [{"block": 0}]})", ""), "dismissals[0].block must not be 0"},
+      {file_with(R"(, "quorate": {"dismissals": [{"block": 9}]})", ""), "validators must list an address"},
       {file_with("", R"(, "gaslimit": 1)"), "gaslimit is not supported"},
       {file_with("", R"(, "gasLimit": "0x1fffffffffffff")"), "gasLimit must be from"},
       {file_with("", R"(, "excessBlobGas": 1)"), "excessBlobGas must be 0"},

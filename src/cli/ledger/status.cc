@@ -47,6 +47,18 @@ std::string validator_lines(const rpc::Given& all) {
   return lines;
 }
 
+// Finality takes up to two rounds of the producers. This is twice that, and more.
+std::string word_of_a_stall(const rpc::Given& status) {
+  const rpc::Given chain = status.field("chain");
+  const std::size_t validators = chain.field("validators").size();
+  if (validators == 0 ||
+      chain.field("height").number() < status.field("block").number() + 24 + 4 * validators)
+    return {};
+  return "\nNothing becomes final. Start the validators that are down. If they are gone for good, name them "
+         "in\n"
+         "config.quorate.dismissals of genesis.json (docs/guide/chains.md).\n";
+}
+
 int show_ledger(Agents nodes, Format format) {
   int code = kOk;
   boost::json::array all;
@@ -62,7 +74,8 @@ int show_ledger(Agents nodes, Format format) {
     all.push_back(boost::json::object{{"endpoint", nodes.current()}, {"status", *answer}});
     if (format != Format::json)
       print(fmt::format("{}  {}\n", nodes.current(), printable(status_line(status))));
-    if (validators.empty()) validators = validator_lines(status.field("chain").field("validators"));
+    if (validators.empty())
+      validators = validator_lines(status.field("chain").field("validators")) + word_of_a_stall(status);
   }
   print(format == Format::json ? boost::json::serialize(all) + "\n" : validators);
   return code;

@@ -3,7 +3,9 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "models/ethereum/block.h"
@@ -22,6 +24,7 @@ struct Terms {
   std::uint64_t unbonding_seconds = 0;
   Word minimum_stake = {};
   std::map<Address, Word> validators = {};
+  std::set<std::pair<std::uint64_t, Address>> dismissals = {};  // from which block on, and whom
 };
 
 struct Genesis {

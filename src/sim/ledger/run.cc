@@ -137,6 +137,7 @@ class Run {
       return hidden_ && (from == 0 || to == 0);
     });
     scene_.in(rng().between(1s, 4s), [this] { hide(); });
+    scene_.residents.front()->boasts = !scene_.options.overwhelm && rng().chance(0.3);
   }
 
   void hide() {

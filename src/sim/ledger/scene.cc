@@ -101,6 +101,12 @@ void Resident::configure(node::Config& config) {
 // A cheater gives away false states, and now and then a frame with one bit changed.
 Bytes Resident::falsified(const Bytes& frame) {
   Rng& rng = machine.rng();
+  if (auto said = codec::decode<chain::Follower::Message>(frame); boasts && said) {
+    if (auto* greeting = std::get_if<chain::Hello>(&*said)) {
+      greeting->weight += 1'000'000;
+      return codec::encode(*said);
+    }
+  }
   auto message = ledger::message_in(frame);
   auto* part = message ? std::get_if<ledger::StatePart>(&*message) : nullptr;
   if (part == nullptr && !rng.chance(0.02)) return frame;

@@ -30,10 +30,12 @@ class Resident final : public Tenant {
   [[nodiscard]] bool runs() const { return machine.up() && !machine.paused(); }
   [[nodiscard]] bool serves() const { return runs() && participant_->obstacle().empty(); }
   [[nodiscard]] ledger::Participant& participant() const { return *participant_; }  // while it is up
+  [[nodiscard]] ledger::Setup& setup() { return setup_; }                           // of its next start
   void count();  // adds what its process has counted to the result
 
   Machine& machine;
   const bool cheats;
+  bool boasts = false;       // of work that it has not done
   std::uint64_t judged = 0;  // blocks, in this process
 
  private:
