@@ -108,8 +108,9 @@ class Swapping : public testing::Test {
     return {gain(first.balance(bob.key.address())), gain(second.balance(alice.key.address()))};
   }
   void bob_locks(const Address& payee, const Word& amount, std::uint64_t deadline,
-                 std::string_view code = compiled::lock_creation) {
-    const Word hash = Word::of(crypto::sha256(model::keccak("the secret").view()));
+                 std::string_view code = compiled::lock_creation,
+                 const std::string& secret = std::string(model::keccak("the secret").view())) {
+    const Word hash = Word::of(crypto::sha256(secret));
     const std::string data = std::string(code) + arguments({payee.word(), hash, deadline});
     second.send(signed_by(bob.key, {.chain_id = 2,
                                     .nonce = second.nonce(bob.key.address()),
@@ -187,6 +188,29 @@ TEST_F(Swapping, TheSecretIsKeptFromALockThatCheats) {
   EXPECT_EQ(alice.last.end, End::undone);
   EXPECT_FALSE(second.seen.contains(model::keccak("the secret").view()));
   EXPECT_EQ(first.balance(alice.key.address()), model::power(10, 22));
+}
+
+TEST_F(Swapping, TheSecretIsKeptFromALockUnderAnotherHash) {
+  bob_locks(alice.key.address(), 7, clock + 3 * window, compiled::lock_creation, "another");
+  run(&alice);
+  EXPECT_EQ(alice.last.end, End::undone);
+  EXPECT_FALSE(second.seen.contains(model::keccak("the secret").view()));
+}
+
+TEST_F(Swapping, OnlyASecretOf32BytesOpensALock) {
+  for (const std::size_t size : {31U, 33U, 32U}) {
+    const std::string secret(size, 's');
+    const Address lock = model::created_address(bob.key.address(), second.nonce(bob.key.address()));
+    bob_locks(alice.key.address(), 7, clock + window, compiled::lock_creation, secret);
+    second.send(signed_by(alice.key, {.chain_id = 2,
+                                      .nonce = second.nonce(alice.key.address()),
+                                      .gas = 500'000,
+                                      .to = lock,
+                                      .data = Bytes::copy(call_of("claim(bytes32)") + secret)})
+                    .raw);
+    pass();
+    EXPECT_EQ(second.balance(lock), size == 32 ? 0 : 7) << size;
+  }
 }
 
 TEST_F(Swapping, AnOfferIsAcceptedOnceAndOnlyAsAgreed) {

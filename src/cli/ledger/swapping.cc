@@ -55,6 +55,18 @@ class RemoteVenue final : public ledger::Venue {
     ask(nodes_, "eth_sendRawTransaction", rpc::json_data(transaction.view()));
   }
 
+  // How long a transaction takes until it is final, as of now. Only Quorate's chains tell.
+  Duration wait_for_finality() try {
+    const auto answer = ask(nodes_, "quorate_status");
+    const rpc::Given status(&answer, "the status"), chain = status.field("chain");
+    if (!chain || status.field("obstacle")) return {};
+    const std::uint64_t above = chain.field("height").number() - status.field("block").number();
+    const std::uint64_t blocks = 1 + std::max(above, chain.field("depth").number_or(0));
+    return std::chrono::milliseconds(blocks * chain.field("blockMilliseconds").number());
+  } catch (const Failure&) {
+    return {};
+  }
+
  private:
   Agents nodes_;
   std::string at_;  // the block, as a last parameter
@@ -113,6 +125,16 @@ int run_swap(const Command& command, const Swapping& asked) {
   if (begun && sender_of(*models::ethereum::decode_transaction(journal.lock)) != key.address())
     throw Failure{kBadArguments, asked.journal + ": is the journal of another account"};
   RemoteVenue giving({command, "", "ethereum"}), getting({command, "", "ethereum", asked.other});
+  // Blocks come by chance, so half of a window is to spare.
+  const Duration least =
+      begun ? Duration() : 2 * std::max(giving.wait_for_finality(), getting.wait_for_finality());
+  if (std::chrono::seconds(deal.window) < least) {
+    throw Failure{
+        kBadArguments,
+        fmt::format("nothing was locked: --window must be {}s or more, twice the time until a transaction "
+                    "is final. With less, one party could be paid and the other not",
+                    least / 1s + 1)};
+  }
   ledger::Swap swap(key, giving, getting, journal, [&](const ledger::Journal& next) {
     keep_journal(asked.journal, next);
     begun = true;
