@@ -107,7 +107,7 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
                        "the nodes of a chain are those of node.peers in each node's file"));
   }
   std::string why_no_backup() const override {
-    return "a chain has no snapshots. A node without its state gets it from the others";
+    return "a chain has no snapshots. For a backup, stop one node and copy its data directory";
   }
 
   void write_metrics(std::string& out) const {

@@ -27,6 +27,18 @@ std::expected<models::ethereum::Genesis, std::string> genesis_for_log(const std:
                            path, genesis->encoded().size())));
 }
 
+// Nothing: it takes that of the other members.
+std::expected<std::optional<models::ethereum::Genesis>, std::string> own_genesis(const Keyspace& config) {
+  const Ethereum& own = *config.ethereum;
+  if (!own.key_file.empty() || !own.miner.empty() || own.hash_rate != 0 || own.keep_blocks != 0)
+    return std::unexpected("key_file, miner, hash_rate and keep_blocks are for chains, and not for a log");
+  if (own.development) return models::ethereum::development_genesis();
+  if (own.genesis.empty()) return std::nullopt;
+  auto read = genesis_for_log(own.genesis, config.max_request_bytes);
+  if (!read) return std::unexpected(read.error());
+  return *std::move(read);
+}
+
 class EthereumKeyspace final : public Service, private rpc::Backend {
  public:
   explicit EthereumKeyspace(const Served& served)
@@ -49,19 +61,9 @@ class EthereumKeyspace final : public Service, private rpc::Backend {
   ~EthereumKeyspace() override { served_.keyspace.on_leader_changed(nullptr); }
 
   std::expected<void, std::string> listen() override {
-    const Keyspace& config = served_.config;
-    const Ethereum& own = *config.ethereum;
-    const std::string it = "keyspace '" + config.name + "': ";
-    if (!own.key_file.empty() || !own.miner.empty() || own.hash_rate != 0 || own.keep_blocks != 0)
-      return std::unexpected(it +
-                             "key_file, miner, hash_rate and keep_blocks are for chains, and not for a log");
-    if (own.development) {
-      genesis_ = models::ethereum::development_genesis();
-    } else if (!own.genesis.empty()) {
-      auto read = genesis_for_log(own.genesis, config.max_request_bytes);
-      if (!read) return std::unexpected(it + read.error());
-      genesis_ = std::move(*read);
-    }
+    auto own = own_genesis(served_.config);
+    if (!own) return std::unexpected("keyspace '" + served_.config.name + "': " + own.error());
+    genesis_ = *std::move(own);
     front_.listeners().show(ledger_subject(model_));
     return front_.listen();
   }
@@ -134,6 +136,12 @@ class EthereumKeyspace final : public Service, private rpc::Backend {
 
 std::unique_ptr<models::Model> make_ethereum_model(std::uint64_t) {
   return std::make_unique<models::ethereum::EthereumModel>();
+}
+
+std::string ethereum_objection(const Keyspace& keyspace) {
+  const auto own = own_genesis(keyspace);
+  if (!own) return own.error();
+  return *own ? "" : "a ledger needs --set ethereum.genesis=PATH, a file that each node has";
 }
 
 std::unique_ptr<Service> serve_ethereum(const Served& served) {

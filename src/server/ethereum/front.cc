@@ -9,6 +9,7 @@
 #include "api/etcd/metrics.h"
 #include "api/ethereum/genesis_file.h"
 #include "server/ethereum/ethereum_config.h"
+#include "server/logless.h"
 
 namespace quorate::server {
 
@@ -29,7 +30,8 @@ LedgerFront::LedgerFront(const Premises& premises, Owner owner)
       access_(rules()),
       port_(premises.io, owner_.backend,
             {premises.config.name, premises.config.ethereum->admin_token,
-             premises.config.ethereum->development},
+             // A chain refuses all that an operator may ask, and its words say what to do instead.
+             premises.config.ethereum->development || stands_alone(premises.config)},
             rules(), *this),
       listeners_(premises) {
   port_.backlog->limit = premises.answer_bytes;
