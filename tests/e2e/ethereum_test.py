@@ -11,6 +11,7 @@ from pathlib import Path
 
 from cluster import Cluster, run, wait_for
 from ledger import BASE_FEE, ETHER, Network, Node, Rpc, Wallet, WebSocket, genesis_for, hash_of, keccak, quorate, raw, request, rlp
+from pool import Pool
 
 ALICE, BOB = Wallet('alice'), Wallet('bob')
 COUNTER, ENDLESS, REVERTING, CLOCK, NOBODY = (f'0x{number:040x}' for number in range(0xc0, 0xc5))
@@ -256,6 +257,29 @@ def a_member_joins_among_liars() -> None:
         assert new.send(ALICE.sign(1, COUNTER, data=word(1)))['logs'][0]['data'] == word(6)
 
 
+def a_ledger_of_a_pool_is_relayed_and_grows() -> None:
+    with tempfile.TemporaryDirectory() as folder, Pool(folder) as pool:
+        file, key = Path(folder) / 'genesis.json', Path(folder) / 'key'
+        file.write_text(json.dumps(GENESIS))
+        key.write_text(ALICE.secret.hex())
+        own = ('--model', 'ethereum', '--set', f'ethereum.genesis={file}')
+        for flags, words in ((own[:2], 'needs --set ethereum.genesis'), ((*own[:3], f'{own[3]}.not'), 'can not be read'),
+                             ((*own, '--set', 'ethereum.keep_blocks=100'), 'are for chains'), ((*own, '--protocol', 'pos'), 'no pool can place')):
+            assert words in pool.refused('keyspace', 'create', 'coins', '--port', '1', *flags), words
+        port = pool.create('coins', *own, '--replicas', '1')
+        for node in pool.running():
+            endpoint = ('--endpoints', f'{node.host}:{port}')
+            wait_for(f'{node.name} to serve it', lambda endpoint=endpoint: quorate('ledger', 'status', *endpoint).returncode == 0, 120)
+            assert 'is final' in quorate('ledger', 'send', '--key-file', key, NOBODY, '0.1', *endpoint).stdout
+        [home] = pool.places()['coins']
+        pool.do('keyspace', 'set', 'coins', '--replicas', '3')
+        wait_for('three replicas', lambda: pool.places()['coins'] == ['n1', 'n2', 'n3'], 120)
+        pool[home].kill()
+        other = Rpc(port, pool.running()[0].host)
+        assert other.send(ALICE.sign(3, COUNTER, data=word(5)))['logs'][0]['data'] == word(5)
+        assert wait_for('a read', lambda: other.number('eth_getBalance', NOBODY), 120) == 3 * ETHER // 10
+
+
 def dev_prints_accounts_and_commands_that_work() -> None:
     with tempfile.TemporaryDirectory() as folder:
         cluster = Cluster(folder + '/data', '--model', 'ethereum', '--nodes', '1')
@@ -280,7 +304,7 @@ TESTS = [a_contract_is_deployed_called_and_read_at_every_block, what_is_wrong_is
          pbft_outlives_its_leader, hotstuff_outlives_its_leader, one_member_can_not_choose_the_genesis_among_liars,
          a_bad_genesis_keeps_the_node_from_starting, a_dead_member_is_replaced_and_a_snapshot_is_restored,
          a_member_joins_among_liars, filters_share_a_bounded_room, a_request_has_at_most_4_mib,
-         dev_prints_accounts_and_commands_that_work]
+         a_ledger_of_a_pool_is_relayed_and_grows, dev_prints_accounts_and_commands_that_work]
 
 if __name__ == '__main__':
     sys.exit(run([test for test in TESTS if all(given in test.__name__ for given in sys.argv[1:])]))

@@ -7,6 +7,7 @@ import socket
 import struct
 import subprocess
 import tempfile
+import time
 from pathlib import Path
 from typing import Any, Self
 
@@ -83,13 +84,13 @@ def request(method: str, *params: Any, number: int = 1) -> dict[str, Any]:
 class Rpc:
     """Whoever answers JSON-RPC on a port of this machine."""
 
-    def __init__(self, port: int) -> None:
-        self.port = port
-        self.url = f'http://127.0.0.1:{port}'
+    def __init__(self, port: int, host: str = '127.0.0.1') -> None:
+        self.host, self.port = host, port
+        self.url = f'http://{host}:{port}'
         self.headers: dict[str, str] = {}
 
     def http(self, method: str, path: str, body: str | None = None, headers: dict[str, str] | None = None) -> tuple[int, bytes]:
-        connection = http.client.HTTPConnection('127.0.0.1', self.port, timeout=300)
+        connection = http.client.HTTPConnection(self.host, self.port, timeout=300)
         try:
             connection.request(method, path, body, {**self.headers, **(headers or {})})
             response = connection.getresponse()
@@ -100,14 +101,21 @@ class Rpc:
     def post(self, message: Any) -> Any:
         return json.loads(self.http('POST', '/', json.dumps(message))[1])
 
+    def ask(self, method: str, *params: Any) -> Any:
+        """On a slow machine a node of a chain may fall behind at any time. That is waited out."""
+        end = time.monotonic() + 120
+        while 'catching up' in (answer := self.post(request(method, *params))).get('error', {}).get('message', '') and time.monotonic() < end:
+            time.sleep(0.05)
+        return answer
+
     def call(self, method: str, *params: Any) -> Any:
-        answer = self.post(request(method, *params))
+        answer = self.ask(method, *params)
         if 'error' in answer:
             raise ValueError(f'{method}: {answer["error"]}')
         return answer['result']
 
     def refusal(self, method: str, *params: Any) -> str:
-        return str(self.post(request(method, *params))['error']['message'])
+        return str(self.ask(method, *params)['error']['message'])
 
     def number(self, method: str, *params: Any) -> int:
         return int(self.call(method, *params), 16)
@@ -149,7 +157,7 @@ class WebSocket:
 class Node(Rpc):
     def __init__(self, folder: Path, number: int) -> None:
         super().__init__(free_port())
-        self.name, self.peer = f'n{number}', free_port()
+        self.id, self.name, self.peer = number, f'n{number}', free_port()
         self.config, self.log = folder / f'{self.name}.toml', folder / f'{self.name}.log'
         self.process: subprocess.Popen[bytes] | None = None
 
@@ -235,16 +243,19 @@ class Chain(Network):
         return self.folder / f'{node.name}.key'
 
     def configure(self) -> None:
-        peers = json.dumps([f'{number + 1}=127.0.0.1:{node.peer}' for number, node in enumerate(self.nodes)])
-        for number, node in enumerate(self.nodes):
+        peers = json.dumps([f'{node.id}=127.0.0.1:{node.peer}' for node in self.nodes])
+        for node in self.nodes:
             wallet = self.wallet(node)
             self.key_file(node).write_text(wallet.secret.hex())
             own = f'miner = "{wallet.address}"\nhash_rate = {self.hash_rate}' if self.protocol == 'pow' else f'key_file = "{node.name}.key"'
-            node.configure(f'id = {number + 1}\npeers = {peers}\njoin = {json.dumps(number >= self.founders)}', self.protocol,
+            node.configure(f'id = {node.id}\npeers = {peers}\njoin = {json.dumps(node.id > self.founders)}', self.protocol,
                            f'genesis = "genesis.json"\n{own}\n{self.settings}')
 
-    def add(self) -> Node:
+    def add(self, instead_of: Node | None = None) -> Node:
         """The others know it from their next start on."""
-        self.nodes.append(Node(self.folder, len(self.nodes) + 1))
+        new = Node(self.folder, self.nodes[-1].id + 1)
+        self.nodes = [*(node for node in self.nodes if node is not instead_of), new]
         self.configure()
-        return self.nodes[-1]
+        if instead_of:
+            self.key_file(new).write_text(self.wallet(instead_of).secret.hex())
+        return new
