@@ -18,6 +18,7 @@
 #include "quorum/quorum.h"
 #include "registry/registry.h"
 #include "runtime/holdings.h"
+#include "server/logless.h"
 #include "server/restore.h"
 
 namespace quorate::server {
@@ -79,6 +80,11 @@ std::vector<Answer> ask_members(const Config& config, NodeId self,
   return answers;
 }
 
+// They have no verb that changes their members.
+bool only_chains(const Config& config) {
+  return !config.keyspaces.empty() && std::ranges::all_of(config.keyspaces, stands_alone);
+}
+
 // A longer list of first members makes another cluster. If the new nodes are a majority of that list, they
 // would serve beside the old ones. A member tells its cluster to whoever asks about a member, so each is
 // asked about itself. One answer counts also where members may lie, since one may be all that the old cluster
@@ -93,7 +99,8 @@ std::expected<void, std::string> check_no_other_cluster(const Config& config, Cl
     const auto it = std::ranges::find(view->members, view->you, &net::Known::id);
     const bool has_url = it != view->members.end() && !it->peer_urls.empty();
     const char* way =
-        config.source == "flags"
+        only_chains(config) ? "start this node with join = true"
+        : config.source == "flags"
             ? "run `quorate member add` there, and start this node with --initial-cluster-state existing"
             : "run `quorate member add` there, and start this node with join = true";
     return std::unexpected("the listed member " + (has_url ? it->peer_urls.front() : to_hex(view->you)) +
@@ -112,8 +119,10 @@ std::unexpected<std::string> started_before(const Config& config, NodeId id) {
       " has already been bootstrapped: it took part before, and what it promised then is not in "
       "the data directory " +
       config.data +
-      ". Bring its data back; or remove the member, empty the directory, add it again (etcdctl "
-      "member remove, member add) and start it with --initial-cluster-state existing");
+      (only_chains(config)
+           ? ". Bring its data back; or give it a new id, in node.peers of every node too, and join = true"
+           : ". Bring its data back; or remove the member, empty the directory, add it again (etcdctl "
+             "member remove, member add) and start it with --initial-cluster-state existing"));
 }
 
 class Joining {

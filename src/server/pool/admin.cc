@@ -13,6 +13,7 @@
 #include "registry/registry.h"
 #include "server/config/keyspace_text.h"
 #include "server/consul/consul_keyspace.h"
+#include "server/ethereum/ethereum_keyspace.h"
 #include "server/logless.h"
 #include "server/pool/report.h"
 #include "server/pool/setup.h"
@@ -130,6 +131,8 @@ Admin::Asked Admin::create(const quoratepb::PoolCreate& asked) const {
   const auto keyspace = keyspace_of(spec, config_);
   if (!keyspace) return std::unexpected(keyspace.error());
   if (const std::string why = keyspace->consul ? consul_objection(*keyspace) : ""; !why.empty())
+    return std::unexpected(why);
+  if (const std::string why = keyspace->ethereum ? ethereum_objection(*keyspace) : ""; !why.empty())
     return std::unexpected(why);
   if (const std::string why = keyspace->consul || keyspace->ethereum ? "" : why_unmovable(*keyspace);
       !why.empty())
