@@ -82,7 +82,7 @@ void AntiEntropy::choose_rows(Pass& pass) {
     at->seek(pass.from.empty() ? first_key_of_leaf(leaf) : std::exchange(pass.from, {}));
     for (; at->valid() && leaf_of(at->key()) == leaf; at->next()) {
       if (rows >= rows_compared || bytes >= bytes_compared) return void(pass.from = at->key());
-      bytes += at->value().size();
+      bytes += bytes_behind(at->value());
       if (!pass.theirs.contains(hash_of(at->key(), at->value())))
         pass.unconfirmed.emplace(static_cast<std::uint32_t>(rows), at->key());
       ++rows;
@@ -100,7 +100,7 @@ void AntiEntropy::send(NodeId member, Pass& pass) {
   if (!has_rows) return site_->send(member, pass.question);
   rows_sent_ += pass.unconfirmed.size();
   for (const auto& [item, key] : pass.unconfirmed)
-    site_->send_row(member, {pass.question.id, item}, key, site_->store.get(key));
+    site_->send_row(member, {pass.question.id, item}, key, site_->store.get_without(key, pass.theirs));
 }
 
 void AntiEntropy::on(NodeId from, const Compare& compare) {
@@ -119,7 +119,8 @@ void AntiEntropy::on(NodeId from, const Compare& compare) {
     if (!at || site_->store.sum(leaf_level, node) == 0) continue;
     for (at->seek(first_key_of_leaf(node)); at->valid() && leaf_of(at->key()) == node; at->next()) {
       answer.hashes.push_back(hash_of(at->key(), at->value()));
-      bytes += at->value().size();
+      site_->store.add_hashes(at->key(), at->value(), answer.hashes);
+      bytes += bytes_behind(at->value());
     }
   }
   site_->send(from, std::move(answer), site_->mark());

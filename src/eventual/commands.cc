@@ -71,11 +71,15 @@ class Scratch {
   redis::Store store_{txn_, &txn_, state_, pace_};
 };
 
+// A command that fills a hash has a value behind each name.
+std::size_t step_of_names(const Command& command) {
+  return command.has(flag::grows) && command.spec->name.starts_with('h') ? 2 : 1;
+}
+
 // A member that is added again gets a new cell, so it outlives a remove that has not seen that.
 void note_members(const Command& command, const redis::Collection& members, Kind kind, const Value& value,
                   Edit& edit) {
-  const std::size_t step = kind == Kind::field && command.has(flag::grows) ? 2 : 1;
-  for (std::size_t at = 2; at < command.words.size(); at += step) {
+  for (std::size_t at = 2; at < command.words.size(); at += step_of_names(command)) {
     const std::string_view name = command.words[at];
     const auto text = members.get(name);
     text ? edit.put(kind, name, Bytes::copy(*text)) : edit.remove(slot_of(value, kind, name));
@@ -125,6 +129,13 @@ Command parse(const redis::Request& request) {
   return command;
 }
 
+void add_parts(const Command& command, std::optional<Parts>& to) {
+  if (command.has(flag::lists)) to.reset();
+  if (!to || !command.has(flag::names)) return;
+  for (std::size_t at = 2; at < command.words.size(); at += step_of_names(command))
+    to->push_back(part_of(command.words[at]));
+}
+
 std::string execute(const Command& command, const redis::Batch& batch, std::span<Seen* const> keys,
                     Author& author) {
   if (command.spec == nullptr) return error_reply("ERR the command is malformed, or needs a log protocol");
@@ -150,6 +161,7 @@ std::string execute(const Command& command, const redis::Batch& batch, std::span
       if (key.exists) edit.expire(key.record.expiry.unix_ms);
     }
     if (edit.apply()) seen.changed = true;
+    if (seen.partial && edit.has_removed_all()) seen.lacks = true;
   }
   return reply;
 }

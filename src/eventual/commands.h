@@ -10,13 +10,11 @@
 #include <string_view>
 #include <vector>
 
-#include "eventual/value.h"
+#include "eventual/parts.h"
 #include "models/redis/batch.h"
 #include "models/redis/table.h"
 
 namespace quorate::eventual {
-
-inline constexpr std::size_t largest_row = 8U << 20U;  // then a hash or a set takes nothing more
 
 // It refers to the words of its request.
 struct Command {
@@ -28,6 +26,7 @@ struct Command {
   [[nodiscard]] bool has(unsigned flag) const { return spec != nullptr && spec->has(flag); }
 };
 [[nodiscard]] Command parse(const models::redis::Request& request);
+void add_parts(const Command& command, std::optional<Parts>& to);  // that it needs of its keys; none: all
 
 // A key, as far as a coordinator has learnt it.
 struct Seen {
@@ -35,6 +34,8 @@ struct Seen {
   std::uint64_t trusted_above = 0;  // see Edit::add
   bool changed = false;
   bool counted = false;  // a run has a new total
+  bool partial = false;  // the value is an excerpt
+  bool lacks = false;    // a command needed all of it, so the change and the replies are void
 };
 
 // `keys` are those of the command, in their order. `batch` tells the time, and has a quota if this node is

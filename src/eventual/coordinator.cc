@@ -4,6 +4,20 @@
 #include <utility>
 
 namespace quorate::eventual {
+namespace {
+
+bool is_among_first(const Range& range, Quorum quorum, NodeId member) {
+  const auto at = std::ranges::find(range.owners, member);
+  return at != range.owners.end() && (quorum.n == 0 || std::cmp_less(at - range.owners.begin(), quorum.n));
+}
+
+}  // namespace
+
+void Coordinator::Poll::note(std::optional<Part> its_witness) {
+  if (!its_witness) return;
+  clash = clash || (witness && witness != its_witness);
+  witness = its_witness;
+}
 
 Coordinator::Coordinator(Site& site, Peers& peers) : site_(&site), peers_(&peers) {
   released_.fill(site.author().serial);
@@ -25,7 +39,10 @@ void Coordinator::run(std::vector<Access> keys, Quorum quorum, Step act, Step do
   for (std::size_t item = 0; item < operation.keys.size(); ++item) {
     Access& access = operation.keys[item];
     Poll& poll = operation.polls[item];
-    poll.row = site_->store.get(access.key);
+    Excerpt own = site_->store.excerpt(access.key, access.parts);
+    poll.row = std::move(own.row);
+    poll.stored = std::move(own.stored);
+    poll.note(own.witness);
     poll.hash = hash_of(access.key, poll.row.view());
     access.seen.value = value_in(poll.row).value_or(Value());
     fetching_.emplace(access.key, &access.seen);
@@ -41,7 +58,10 @@ void Coordinator::run(std::vector<Access> keys, Quorum quorum, Step act, Step do
 void Coordinator::count_own_row(Operation& operation, std::size_t item) {
   Poll& poll = operation.polls[item];
   if (poll.has(site_->self)) return;
-  if (!site_->owns_whole(range_of(operation.keys[item].key))) return poll.others.push_back(site_->self);
+  const std::size_t range = range_of(operation.keys[item].key);
+  poll.proven = poll.proven || site_->owns_whole(range);
+  if (!site_->whole || !is_among_first(site_->ring[range], operation.quorum, site_->self))
+    return poll.others.push_back(site_->self);
   poll.owners.push_back(site_->self);
   poll.hashes.push_back(poll.hash);
 }
@@ -51,9 +71,9 @@ void Coordinator::ask(Operation& operation, std::size_t item, NodeId member) {
   if (member == site_->self || among(poll.asked, member)) return;
   poll.asked.push_back(member);
   const Tag tag{operation.id, static_cast<std::uint32_t>(item)};
-  const std::string& key = operation.keys[item].key;
-  operation.phase == Phase::fetching ? site_->send(member, Fetch{tag, Bytes::copy(key), poll.hash})
-                                     : site_->send_row(member, tag, key, poll.row);
+  const Access& access = operation.keys[item];
+  if (operation.phase != Phase::fetching) return site_->send_row(member, tag, access.key, poll.row);
+  site_->send(member, Fetch{tag, Bytes::copy(access.key), poll.hash, access.parts});
 }
 
 // Asks the fastest owners, and substitutes where those are too few. True while an owner is waited for.
@@ -63,6 +83,7 @@ bool Coordinator::canvass(Operation& operation, std::size_t item, std::size_t wa
   if (poll.owners.size() >= wanted) return false;
   Nodes awaited;
   for (const NodeId owner : range.owners) {
+    if (!is_among_first(range, operation.quorum, owner)) break;
     if (!operation.late && !poll.has(owner) && peers_->reachable(owner)) awaited.push_back(owner);
   }
   std::ranges::sort(awaited, {}, [&](NodeId owner) {
@@ -74,7 +95,7 @@ bool Coordinator::canvass(Operation& operation, std::size_t item, std::size_t wa
   }
   if (hoped >= wanted) return true;
   for (const NodeId owner : range.owners) {
-    if (!poll.has(owner)) ask(operation, item, owner);  // it may be back
+    if (!poll.has(owner)) ask(operation, item, owner);  // it may be back, or is behind the first N
   }
   hoped += poll.others.size();
   for (const NodeId other : range.substitutes) {
@@ -89,12 +110,13 @@ void Coordinator::look_at(Operation& operation, std::size_t item) {
   Poll& poll = operation.polls[item];
   Access& access = operation.keys[item];
   if (!poll.open) return;
-  const auto [r, w] = operation.quorum;
+  const std::uint32_t r = operation.quorum.r;
+  const std::uint32_t w = operation.quorum.w;
   const bool fetching = operation.phase == Phase::fetching;
   const bool waits = canvass(operation, item, fetching ? r : w);
   const std::size_t answers = poll.owners.size() + poll.others.size();
   if (fetching) {
-    access.readable = answers >= r && !poll.owners.empty();
+    access.readable = answers >= r && poll.proven;
     access.writable = answers >= std::min(r, w);
   } else {
     access.stored = answers >= w;
@@ -117,8 +139,11 @@ void Coordinator::on(NodeId from, const Fetched& fetched) {
   if (!operation.hedged) peers_->answered(from, site_->now() - operation.asked_at);
   merge(access.seen.value, *theirs);
   poll.differs = poll.differs || fetched.row;
+  poll.note(fetched.witness);
   // Under an older charter it may take itself for an owner.
-  if (fetched.whole && among(site_->ring[range_of(access.key)].owners, from)) {
+  const Range& range = site_->ring[range_of(access.key)];
+  poll.proven = poll.proven || (fetched.whole && among(range.owners, from));
+  if (fetched.whole && is_among_first(range, operation.quorum, from)) {
     poll.owners.push_back(from);
     poll.hashes.push_back(fetched.row ? hash_of(access.key, fetched.row->view()) : poll.hash);
   } else {
@@ -138,7 +163,7 @@ void Coordinator::on(NodeId from, const Stored& stored) {
   if (poll.has(from)) return;
   const std::string& key = operation.keys[item].key;
   const Range& range = site_->ring[range_of(key)];
-  (among(range.owners, from) ? poll.owners : poll.others).push_back(from);
+  (is_among_first(range, operation.quorum, from) ? poll.owners : poll.others).push_back(from);
   if (std::ranges::all_of(range.holders, [&](NodeId holder) { return poll.has(holder); }))
     release(key, poll.row);
   if (operation.phase == Phase::lingering) return;
@@ -148,23 +173,40 @@ void Coordinator::on(NodeId from, const Stored& stored) {
 
 // The operation may be gone afterwards.
 void Coordinator::go_on(Operation& operation) {
-  if (operation.open == 0 && operation.phase == Phase::fetching) act(operation);
+  if (operation.open == 0 && operation.phase == Phase::fetching && !act(operation))
+    return run_again(operation);
   if (operation.open == 0) finish(operation);
 }
 
+void Coordinator::run_again(Operation& operation) {
+  const auto ended = operations_.extract(operation.id);
+  Operation& was = ended.mapped();
+  std::vector<Access> keys;
+  for (Access& access : was.keys) keys.push_back({std::move(access.key), access.writes});
+  run(std::move(keys), was.quorum, std::move(was.act), std::move(was.done));
+}
+
 // Other requests may have written the keys meanwhile. From here to the store nothing comes between.
-void Coordinator::act(Operation& operation) {
+// False: excerpts do not do, and nothing is stored.
+bool Coordinator::act(Operation& operation) {
   for (std::size_t item = 0; item < operation.keys.size(); ++item) {
     Access& access = operation.keys[item];
-    const Poll& poll = operation.polls[item];
+    Poll& poll = operation.polls[item];
     auto entry = fetching_.lower_bound(access.key);
     while (entry->second != &access.seen) ++entry;
     fetching_.erase(entry);
-    if (const Bytes row = site_->store.get(access.key); row != poll.row)
-      merge(access.seen.value, value_in(row).value_or(Value()));
-    access.seen.trusted_above = poll.owners.empty() ? released_[range_of(access.key)] : 0;
+    if (site_->store.stored(access.key) != poll.stored) {
+      const Excerpt own = site_->store.excerpt(access.key, access.parts);
+      merge(access.seen.value, value_in(own.row).value_or(Value()));
+      poll.note(own.witness);
+    }
+    access.seen.trusted_above = poll.proven ? 0 : released_[range_of(access.key)];
+    access.seen.partial = access.parts && poll.witness;
+    access.seen.lacks = access.seen.partial && (poll.clash || !shows_shape(access.seen.value, *poll.witness));
   }
-  if (operation.act) operation.act(operation.keys);
+  const auto lacks = [](const Access& access) { return access.seen.lacks; };
+  if (operation.act && std::ranges::none_of(operation.keys, lacks)) operation.act(operation.keys);
+  if (std::ranges::any_of(operation.keys, lacks)) return false;
   operation.phase = Phase::storing;
   operation.asked_at = site_->now();
   operation.deadline = operation.asked_at + site_->settings.time_out;
@@ -181,6 +223,7 @@ void Coordinator::act(Operation& operation) {
     operation.polls[item] = {.open = false};
   }
   if (operation.open != 0) wake_in(operation, site_->settings.patience);
+  return true;
 }
 
 // Read repair. A member that is no holder keeps only what may not have reached all of them.
@@ -202,13 +245,17 @@ void Coordinator::keep_read(const Access& access, const Poll& poll) {
   if (site_->holds(range) || !spread) site_->store.merge(access.key, access.seen.value, *site_->round);
 }
 
+// Repair brings the write to the owners behind the first N. A move does not wait for that, so then all get
+// it.
 void Coordinator::store(Operation& operation, std::size_t item) {
   const Access& access = operation.keys[item];
   const std::size_t range = range_of(access.key);
   operation.polls[item] = {.row = site_->store.merge(access.key, access.seen.value, *site_->round)};
   if (access.seen.counted) site_->counted[range] = site_->mark();
   site_->send(site_->self, Stored{{operation.id, static_cast<std::uint32_t>(item)}}, site_->mark());
-  for (const NodeId holder : site_->ring[range].holders) {
+  const Range& its = site_->ring[range];
+  for (const NodeId holder : its.holders) {
+    if (!is_among_first(its, operation.quorum, holder) && !site_->charter.moving()) continue;
     if (peers_->reachable(holder)) ask(operation, item, holder);
   }
   ++operation.open;
@@ -236,7 +283,7 @@ void Coordinator::release(std::string_view key, const Bytes& delivered) {
   if (site_->holds(range) || site_->ring[range].holders.empty()) return;
   const Value known = value_in(delivered).value_or(Value());
   for (auto [at, end] = fetching_.equal_range(key); at != end; ++at) merge(at->second->value, known);
-  site_->store.update(key, [&known](Value& value) { subtract(value, known); });
+  site_->store.subtract(key, known);
   released_[range] = site_->author().serial;
 }
 
@@ -277,7 +324,7 @@ void Coordinator::wake(Operation& operation) {
     }
     if (operation.late) poll.asked.clear();
     look_at(operation, item);
-    if (!poll.open || !operation.late || operation.phase != Phase::fetching || !poll.owners.empty()) continue;
+    if (!poll.open || !operation.late || operation.phase != Phase::fetching || poll.proven) continue;
     poll.others.clear();  // one of them may be whole by now
     count_own_row(operation, item);
     look_at(operation, item);

@@ -3,7 +3,7 @@
 //   fetch from R owners ─▶ merge ─▶ act ─▶ keep it here, and send it to all holders ─▶ W have it on disk
 //
 // A coordinator keeps what it writes or reads until every holder has it: as its own row, or as a hint. So its
-// clients read their own writes, and never go back in time, whatever R and W are.
+// clients read their own writes, and never go back in time, whatever N, R and W are.
 #pragma once
 
 #include <array>
@@ -22,7 +22,8 @@ namespace quorate::eventual {
 
 struct Access {
   std::string key;
-  bool writes = false;  // it need not wait for an owner
+  bool writes = false;           // it need not wait for an owner
+  std::optional<Parts> parts{};  // an excerpt with these may do
   Seen seen{};
   bool readable = false;  // R have answered, and an owner is among them
   bool writable = false;  // so many have answered that a write may succeed
@@ -36,6 +37,7 @@ class Coordinator {
   Coordinator(Site& site, Peers& peers);
 
   // `act` may change what was seen; it may be null. Both may run before this returns. No key comes twice.
+  // Where excerpts do not do, all begins again with whole values. So `act` may run twice.
   void run(std::vector<Access> keys, Quorum quorum, Step act, Step done);
 
   void on(NodeId from, const Fetched& fetched);
@@ -53,13 +55,18 @@ class Coordinator {
   struct Poll {   // of one key
     Bytes row{};  // this member's: at first, and then as it was sent
     std::uint64_t hash = 0;
+    Bytes stored{};  // see Excerpt
     Nodes asked{};
-    Nodes owners{};  // that have answered, and are whole
+    Nodes owners{};  // that have answered, are whole, and are among the first N
     Nodes others{};
     std::vector<std::uint64_t> hashes{};  // of the rows of `owners`
     bool differs = false;                 // somebody has another row
+    bool proven = false;                  // a whole owner has answered
+    std::optional<Part> witness{};        // of the excerpts
+    bool clash = false;                   // they have different ones
     bool open = true;
 
+    void note(std::optional<Part> its_witness);
     [[nodiscard]] bool has(NodeId member) const { return among(owners, member) || among(others, member); }
   };
   struct Operation {
@@ -84,7 +91,8 @@ class Coordinator {
   [[nodiscard]] bool canvass(Operation& operation, std::size_t item, std::size_t wanted);
   void look_at(Operation& operation, std::size_t item);
   void go_on(Operation& operation);
-  void act(Operation& operation);
+  [[nodiscard]] bool act(Operation& operation);
+  void run_again(Operation& operation);
   void keep_read(const Access& access, const Poll& poll);
   void store(Operation& operation, std::size_t item);
   void finish(Operation& operation);

@@ -116,7 +116,8 @@ void Group::handle(NodeId from, const Message& message, bool same_charter) {
 void Group::answer(NodeId from, const Fetch& fetch) {
   const std::string_view key = fetch.key.view();
   if (key.size() < key_head_bytes) return;
-  Fetched fetched{fetch.tag, site_.owns_whole(range_of(key)), site_.store.get(key)};
+  const Excerpt own = site_.store.excerpt(key, fetch.parts);
+  Fetched fetched{fetch.tag, site_.owns_whole(range_of(key)), own.row, own.witness};
   const bool same = hash_of(key, fetched.row->view()) == fetch.hash;
   if (same) fetched.row.reset();
   site_.send(from, std::move(fetched), same ? 0 : site_.counted[range_of(key)]);
@@ -128,7 +129,9 @@ void Group::answer(NodeId from, const Put& put) {
   const auto value = value_in(put.row);
   if (!value || key.size() < key_head_bytes || !site_.charter.places(site_.self)) return;
   constexpr std::size_t of_tombstones = 256;
-  if (node().low_on_space() && put.row.size() > site_.store.get(key).size() + of_tombstones) return;
+  if (node().low_on_space() &&
+      put.row.size() > site_.store.excerpt(key, parts_of(*value)).row.size() + of_tombstones)
+    return;
   site_.store.merge(key, *value, *site_.round);
   if (put.tag.id != 0) site_.send(from, Stored{put.tag}, site_.mark());
 }

@@ -61,7 +61,7 @@ void Handoff::go_on(Delivery delivery) {
   for (at->seek(delivery.from); at->valid() && range_of(at->key()) == delivery.range; at->next()) {
     const Tag tag{id, static_cast<std::uint32_t>(delivery.hints.size())};
     const Hint& hint =
-        delivery.hints.emplace_back(Hint{std::string(at->key()), Bytes::copy(at->value()), delivery.to});
+        delivery.hints.emplace_back(Hint{std::string(at->key()), site_->store.get(at->key()), delivery.to});
     for (const NodeId holder : delivery.to) site_->send_row(holder, tag, hint.key, hint.row);
     bytes += hint.row.size();
     if (delivery.hints.size() == hints_at_once || bytes >= hint_bytes_at_once) break;

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "eventual/charter.h"
-#include "eventual/value.h"
+#include "eventual/parts.h"
 
 namespace quorate::eventual {
 
@@ -19,12 +19,14 @@ struct Tag {  // an answer repeats it
 struct Fetch {
   Tag tag{};
   Bytes key{};
-  std::uint64_t hash = 0;  // of the row that the asker has
+  std::uint64_t hash = 0;        // of the row that the asker has
+  std::optional<Parts> parts{};  // an excerpt with these will do
 };
 struct Fetched {
   Tag tag{};
-  bool whole = false;          // it owns the key, and has lost nothing: its "not found" counts
-  std::optional<Bytes> row{};  // nothing: the same as the asker's
+  bool whole = false;             // it owns the key, and has lost nothing: its "not found" counts
+  std::optional<Bytes> row{};     // nothing: the same as the asker's
+  std::optional<Part> witness{};  // it is an excerpt
 };
 struct Put {
   Tag tag{};  // id 0: no answer is wanted
@@ -44,7 +46,7 @@ struct Compare {
 struct Compared {
   std::uint64_t id = 0;
   std::uint32_t nodes = 0;              // it tells of the first so many
-  std::vector<std::uint64_t> hashes{};  // of their children; of leaves: of their rows
+  std::vector<std::uint64_t> hashes{};  // of their children; of leaves: of their rows and parts
 };
 
 // walker.h
@@ -84,8 +86,8 @@ struct Frame {
 };
 
 BOOST_DESCRIBE_STRUCT(Tag, (), (id, item))
-BOOST_DESCRIBE_STRUCT(Fetch, (), (tag, key, hash))
-BOOST_DESCRIBE_STRUCT(Fetched, (), (tag, whole, row))
+BOOST_DESCRIBE_STRUCT(Fetch, (), (tag, key, hash, parts))
+BOOST_DESCRIBE_STRUCT(Fetched, (), (tag, whole, row, witness))
 BOOST_DESCRIBE_STRUCT(Put, (), (tag, key, row))
 BOOST_DESCRIBE_STRUCT(Stored, (), (tag))
 BOOST_DESCRIBE_STRUCT(Compare, (), (id, level, nodes))

@@ -114,7 +114,7 @@ void Requests::execute(Batch batch, Answered done) {
   const bool full =
       site_->node.low_on_space() || (batch.quota != 0 && site_->store.totals().bytes >= batch.quota);
   batch.quota = full ? 1 : 0;
-  const Quorum quorum{batch.r, batch.w};
+  const Quorum quorum{batch.r, batch.w, batch.n};
   auto job = std::make_unique<Keyed>(Keyed{std::move(batch), std::move(done)});
   std::vector<Access> keys;
   std::map<std::string, std::size_t> places;
@@ -124,7 +124,8 @@ void Requests::execute(Batch batch, Answered done) {
     auto& items = job->items.emplace_back();
     for (const std::string_view name : command.keys) {
       const auto [at, fresh] = places.try_emplace(key_of(request.database, name), keys.size());
-      if (fresh) keys.push_back({at->first});
+      if (fresh) keys.push_back({at->first, false, Parts()});
+      add_parts(command, keys[at->second].parts);
       if (command.has(models::redis::flag::writes)) keys[at->second].writes = true;
       items.push_back(at->second);
     }
@@ -140,6 +141,7 @@ void Requests::execute(Batch batch, Answered done) {
 void Requests::act(Keyed& job, std::span<Access> keys) {
   std::size_t bytes = 0;
   std::vector<Seen*> seen;
+  const std::size_t counted = std::exchange(job.replies, {}).size();  // by a try with excerpts
   for (std::size_t i = 0; i < job.commands.size() && bytes < bytes_of_replies; ++i) {
     const Command& command = job.commands[i];
     bool answered = true;
@@ -150,7 +152,7 @@ void Requests::act(Keyed& job, std::span<Access> keys) {
       seen.push_back(&keys[item].seen);
     }
     ++job.batch.seed;
-    ++site_->requests;
+    if (i >= counted) ++site_->requests;
     job.replies.push_back(answered ? eventual::execute(command, job.batch, seen, site_->author())
                                    : std::string(too_few_answer));
     bytes += job.replies.back().size();
@@ -166,8 +168,9 @@ void Requests::walk(std::unique_ptr<Walking> job) {
     job->walk = *asked;
     job->wraps = job->is("randomkey");
     job->page = {.from = job->wraps ? job->batch.seed % place_count : std::min(asked->cursor, place_count),
-                 .quorum = {job->batch.r, job->batch.w},
+                 .quorum = {job->batch.r, job->batch.w, job->batch.n},
                  .removes = job->command.has(models::redis::flag::writes)};
+    job->page.shapes_only = !job->page.removes;
     if (!job->is("flushall")) job->page.database = job->command.request->database;
   }
   job->page.rows = static_cast<std::uint32_t>(std::min<std::size_t>(job->walk.count, Walker::rows_of_a_page));

@@ -104,7 +104,7 @@ bool Rounds::wanted() const {
   const Store& store = site_->store;
   if (!site_->whole || (site_->charter.moving() && !next_layout_has_all())) return true;
   if (site_->now() < entered_at_ + site_->settings.round_time) return false;
-  return store.next_due(Chore::tombstones) != UINT64_MAX ||
+  return std::min(store.next_due(Chore::tombstones), store.next_due(Chore::parts)) != UINT64_MAX ||
          store.next_due(Chore::expiry) <= static_cast<std::uint64_t>(slowest_clock()) ||
          std::max(store.last_change(), first_round_) + rounds_to_spread > *site_->round;
 }
@@ -124,11 +124,9 @@ std::int64_t Rounds::slowest_clock() const {
 bool Rounds::sweep() {
   Store& store = site_->store;
   const Round round = *site_->round;
-  const auto graves = store.due(Chore::tombstones, round, swept_at_once);
-  for (const std::string& key : graves) store.merge(key, {}, round);
-  if (clocks_.size() < rounds_to_spread) return !graves.empty();
+  bool any = store.collect(round, swept_at_once);
+  if (clocks_.size() < rounds_to_spread) return any;
   const auto expired = store.due(Chore::expiry, static_cast<std::uint64_t>(clocks_.front()), swept_at_once);
-  bool any = !graves.empty();
   for (const std::string& key : expired) {
     if (!site_->owns_whole(range_of(key))) continue;  // it may lack that
     any = true;

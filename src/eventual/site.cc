@@ -65,7 +65,7 @@ Quorum Site::quorum(Quorum asked) const {
   const auto first_of = [owners](std::uint32_t own, std::uint32_t usual) {
     return own != 0 ? own : usual != 0 ? usual : owners / 2 + 1;
   };
-  return {first_of(asked.r, settings.quorum.r), first_of(asked.w, settings.quorum.w)};
+  return {first_of(asked.r, settings.quorum.r), first_of(asked.w, settings.quorum.w), asked.n};
 }
 
 Author& Site::author() {

@@ -21,6 +21,7 @@ namespace quorate::eventual {
 struct Quorum {
   std::uint32_t r = 0;  // 0: a majority of the owners
   std::uint32_t w = 0;
+  std::uint32_t n = 0;  // only the first so many owners are asked, while they answer. 0: all
 };
 
 struct Settings {
@@ -54,7 +55,7 @@ class Site {
   [[nodiscard]] bool holds(std::size_t range) const { return among(ring[range].holders, self); }
   [[nodiscard]] bool owns_whole(std::size_t range) const { return whole && among(ring[range].owners, self); }
   [[nodiscard]] bool serves() const { return round && charter.places(self); }
-  [[nodiscard]] Quorum quorum(Quorum asked) const;  // without zeroes
+  [[nodiscard]] Quorum quorum(Quorum asked) const;  // with R and W
   [[nodiscard]] Author& author();                   // of a write that is made now
   void adopt(Charter newer);
 

@@ -6,13 +6,14 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "eventual/parts.h"
 #include "eventual/ring.h"
-#include "eventual/value.h"
 #include "storage/engine.h"
 
 namespace quorate::eventual {
@@ -22,6 +23,7 @@ inline constexpr storage::Table rows{1};
 inline constexpr storage::Table leaves{2};
 inline constexpr storage::Table chores{3};
 inline constexpr storage::Table meta{4};
+inline constexpr storage::Table parts{5};
 }  // namespace table
 
 // Each node of the tree has 16 children, and the sum of the hashes of all rows below it. So a write changes
@@ -48,6 +50,13 @@ BOOST_DESCRIBE_STRUCT(Totals, (), (rows, bytes, graves, writer))
 enum class Chore : std::uint8_t {
   tombstones,  // due at a round
   expiry,      // due at a Unix time in milliseconds
+  parts,       // the tombstones of one part
+};
+
+struct Excerpt {
+  Bytes row{};
+  std::optional<Part> witness{};  // a further part, with a live member. Nothing: the row has the whole value
+  Bytes stored{};                 // the key's own row; it changes with any part
 };
 
 class Store {
@@ -56,16 +65,24 @@ class Store {
   // A state that has no writer yet takes this one. So a lost disk never speaks for its earlier self.
   Store(const storage::Reader& state, Write write, std::uint64_t new_writer);
 
-  [[nodiscard]] Bytes get(std::string_view key) const;  // empty if there is none
-  // Both give the row as it is afterwards.
+  [[nodiscard]] Bytes get(std::string_view key) const { return excerpt(key, std::nullopt).row; }  // or empty
+  [[nodiscard]] Excerpt excerpt(std::string_view key, const std::optional<Parts>& parts) const;   // none: all
+  [[nodiscard]] Bytes stored(std::string_view key) const { return read(table::rows, changed_, key); }
+  // For anti-entropy: the hashes of a stored row's parts, and a value without the parts that another has.
+  void add_hashes(std::string_view key, std::string_view row, std::vector<std::uint64_t>& to) const;
+  [[nodiscard]] Bytes get_without(std::string_view key, const std::set<std::uint64_t>& hashes) const;
+
+  // Gives the row as it is afterwards, with at least the parts that `other` has.
   Bytes merge(std::string_view key, const Value& other, Round now);
-  Bytes update(std::string_view key, const std::function<void(Value&)>& change);
+  void subtract(std::string_view key, const Value& known);
+  void update(std::string_view key, const std::function<void(Value&)>& change);  // of the whole value
+  bool collect(Round now, std::size_t most);  // tombstones that are due; false: there were none
 
   // Changes are collected, and become one batch here.
   [[nodiscard]] bool dirty() const { return dirty_; }
   void commit();
 
-  [[nodiscard]] std::unique_ptr<storage::Cursor> cursor();  // over rows, until the next change
+  [[nodiscard]] std::unique_ptr<storage::Cursor> cursor();  // over stored rows, until the next change
   [[nodiscard]] std::uint64_t sum(std::uint32_t level, std::uint32_t index) const;  // from range_level on
   [[nodiscard]] const Totals& totals() const { return totals_; }
   [[nodiscard]] Round last_change() const { return last_change_; }  // of any row, since it was opened
@@ -77,13 +94,20 @@ class Store {
   [[nodiscard]] std::vector<std::string> due(Chore chore, std::uint64_t upto, std::size_t most);  // keys
 
  private:
-  using Dues = std::array<std::uint64_t, 2>;  // by Chore; 0: none
-  [[nodiscard]] static Dues dues_of(const Value& value);
+  using Rows = std::map<std::string, Bytes, std::less<>>;
+  struct Loaded;
+  [[nodiscard]] Bytes read(storage::Table table, const Rows& changed, std::string_view key) const;
+  void load(Loaded& it, const std::optional<Parts>& parts) const;
+  Bytes rewrite(std::string_view key, const std::optional<Parts>& parts,
+                const std::function<void(Value&)>& change);
+  [[nodiscard]] std::optional<Head> write_parts(Loaded& it);
+  void move_chore(Chore chore, std::string_view key, std::uint64_t from, std::uint64_t to);  // 0: none
   void account(std::string_view key, const Bytes& row, std::uint64_t sign);
 
   const storage::Reader* state_;
   Write write_;
-  std::map<std::string, Bytes, std::less<>> changed_;
+  Rows changed_;
+  Rows changed_parts_;
   std::set<std::uint32_t> changed_leaves_;
   storage::Batch batch_;
   bool dirty_ = false;
@@ -91,7 +115,7 @@ class Store {
   std::array<std::uint64_t, range_count> ranges_{};
   Totals totals_;
   Round last_change_ = 0;
-  Dues next_due_{};
+  std::array<std::uint64_t, 3> next_due_{};  // by Chore
 };
 
 }  // namespace quorate::eventual

@@ -19,8 +19,7 @@ __extension__ using Total = unsigned __int128;
 auto identity(const Cell& cell) { return std::tuple(cell.kind, cell.name.view(), cell.writer, cell.run); }
 bool in_front(const Cell& a, const Cell& b) { return identity(a) < identity(b); }
 bool is_malformed(const Cell& cell) {
-  return cell.kind != Kind::field && cell.kind != Kind::member &&
-         (cell.kind > Kind::expiry || !cell.name.empty());
+  return !cell.is_member() && (cell.kind > Kind::expiry || !cell.name.empty());
 }
 bool is_later(const Cell& a, const Cell* b) {
   return b == nullptr || std::tie(a.time, a.writer) > std::tie(b->time, b->writer);
@@ -83,6 +82,8 @@ std::optional<Value> value_in(const Bytes& row) {
     return std::nullopt;
   return *std::move(value);
 }
+
+void put_in_order(Value& cells) { std::ranges::sort(cells, in_front); }
 
 bool merge(Value& into, const Value& other) {
   bool changed = false;
@@ -182,6 +183,16 @@ void Edit::remove(Cells cells) {
   }
 }
 
+// A copy that learnt the end of the time to live without that of the members would show them again. So the
+// key gets a tombstone of a string, which removes nothing. Until that is collected no excerpt stands for it.
+void Edit::remove_all() {
+  has_removed_all_ = true;
+  remove(*value_);
+  const Cell* expiry = last_put(slot_of(*value_, Kind::expiry, ""));
+  if (expiry != nullptr && std::ranges::any_of(*value_, &Cell::is_member))
+    changes_.push_back({.kind = Kind::string, .writer = expiry->writer, .round = author_->round});
+}
+
 void Edit::remove_all_but(Kind kind) {
   for (const Cell& cell : *value_) {
     if (cell.kind != kind && cell.kind != Kind::expiry) remove({&cell, 1});
@@ -225,7 +236,7 @@ void Edit::add(Kind kind, std::string_view name, std::string_view before, std::s
 }
 
 bool Edit::apply() {
-  std::ranges::sort(changes_, in_front);
+  put_in_order(changes_);
   Value changes;
   for (Cell& cell : std::exchange(changes_, {})) {
     if (changes.empty() || in_front(changes.back(), cell)) {

@@ -40,6 +40,7 @@ struct Cell {
   Bytes taken{};              // the run's total at that serial
 
   [[nodiscard]] bool live() const { return serial > removed; }  // else it is a tombstone
+  [[nodiscard]] bool is_member() const { return kind == Kind::field || kind == Kind::member; }
   friend bool operator==(const Cell&, const Cell&) = default;
 };
 BOOST_DESCRIBE_STRUCT(Cell, (), (kind, name, writer, run, serial, time, round, value, removed, taken))
@@ -51,6 +52,7 @@ using Value = std::vector<Cell>;  // by kind, name, writer and run
 [[nodiscard]] Bytes row_of(const Value& value);
 [[nodiscard]] std::optional<Value> value_in(const Bytes& row);
 
+void put_in_order(Value& cells);
 bool merge(Value& into, const Value& other);       // true if that has changed it
 void subtract(Value& from, const Value& known);    // leaves the cells that would be news to `known`
 void collect_tombstones(Value& value, Round now);  // those that nobody needs any more
@@ -81,7 +83,7 @@ class Edit {
  public:
   Edit(Value& value, Author& author) : value_(&value), author_(&author) {}
 
-  void remove_all() { remove(*value_); }
+  void remove_all();
   void remove_all_but(Kind kind);  // and the time to live
   void remove(Cells cells);
   void put(Kind kind, std::string_view name, Bytes text);
@@ -92,6 +94,7 @@ class Edit {
            std::uint64_t trusted_above);
 
   bool apply();  // false: nothing has changed
+  [[nodiscard]] bool has_removed_all() const { return has_removed_all_; }
 
  private:
   Cell& write(Kind kind, std::string_view name, Bytes text);
@@ -100,6 +103,7 @@ class Edit {
   Author* author_;
   Value changes_;
   bool has_put_ = false;
+  bool has_removed_all_ = false;
 };
 
 }  // namespace quorate::eventual

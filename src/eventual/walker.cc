@@ -42,7 +42,7 @@ void Walker::on(NodeId from, const List& list, bool same_charter) {
       break;
     }
     ++rows;
-    bytes += at->key().size() + at->value().size();
+    bytes += at->key().size() + bytes_behind(at->value());
     if (list.database.value_or(database_of(at->key())) == database_of(at->key()))
       listed.keys.push_back(Bytes::copy(at->key()));
   }
@@ -91,8 +91,9 @@ void Walker::tend() {
 void Walker::fetch(Listing listing) {
   if (!site_->serves()) return listing.done({}, std::nullopt);
   std::vector<Access> keys;
+  const auto parts = listing.page.shapes_only ? std::optional(Parts()) : std::nullopt;
   for (const std::string& key : listing.keys) {
-    if (place_of(key) < listing.next) keys.push_back({key});
+    if (place_of(key) < listing.next) keys.push_back({key, false, parts});
   }
   const auto remove = [site = site_](std::span<Access> seen) {
     for (Access& access : seen) {

@@ -23,7 +23,8 @@ class Walker {
     std::uint32_t rows = rows_of_a_page;
     std::optional<std::uint8_t> database{};  // none: all
     Quorum quorum{};
-    bool removes = false;  // the keys that it finds
+    bool removes = false;      // the keys that it finds
+    bool shapes_only = false;  // excerpts will do
   };
   // `next` is place_count behind the last page. Nothing: too few members have answered. It is never called
   // from within read().

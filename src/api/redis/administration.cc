@@ -1,4 +1,5 @@
 // The command QUORATE: members, the protocol and backups.
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -64,24 +65,26 @@ void Conversation::administer(Words words) {
 
 void Conversation::quorum(Words words) {
   if (!port_.settings.merges)
-    return reply_.error("ERR only a keyspace with protocol gossip has R and W. This one is linearizable");
+    return reply_.error("ERR only a keyspace with protocol gossip has N, R and W. This one is linearizable");
   const Standing standing = port_.backend.standing();
   if (words.size() == 2) {
     reply_.array(3);
-    for (const std::uint32_t each : {standing.n, r_ != 0 ? r_ : standing.r, w_ != 0 ? w_ : standing.w})
+    const std::uint32_t n = n_ != 0 ? std::min<std::uint32_t>(n_, standing.n) : standing.n;
+    for (const std::uint32_t each : {n, r_ != 0 ? r_ : standing.r, w_ != 0 ? w_ : standing.w})
       reply_.count(each);
     return;
   }
-  if (words.size() == 5 && models::redis::integer_of(words[2]).value_or(0) != standing.n) {
+  const std::int64_t n = words.size() == 5 ? models::redis::integer_of(words[2]).value_or(0) : standing.n;
+  if (n < 1 || n > standing.n) {
     return reply_.error(fmt::format(
-        "ERR N is {} for every connection, because it decides where a key lives. Change options.n "
-        "of the keyspace, or ask fewer owners with R and W",
+        "ERR N must be a number from 1 to that of the keyspace, which is {}. For more, change its options.n",
         standing.n));
   }
   const std::int64_t r = models::redis::integer_of(words[words.size() - 2]).value_or(0);
   const std::int64_t w = models::redis::integer_of(words[words.size() - 1]).value_or(0);
-  if (std::min(r, w) < 1 || std::max(r, w) > standing.n)
-    return reply_.error(fmt::format("ERR R and W must be numbers from 1 to N, which is {}", standing.n));
+  if (std::min(r, w) < 1 || std::max(r, w) > n)
+    return reply_.error(fmt::format("ERR R and W must be numbers from 1 to N, which is {}", n));
+  n_ = static_cast<std::uint8_t>(words.size() == 5 ? n : 0);
   r_ = static_cast<std::uint8_t>(r);
   w_ = static_cast<std::uint8_t>(w);
   reply_.ok();

@@ -122,7 +122,7 @@ void Conversation::client(Words words) {
 void Conversation::reset(Words /*words*/) {
   transaction_.reset();
   watching_ = {};
-  database_ = r_ = w_ = 0;
+  database_ = r_ = w_ = n_ = 0;
   name_.clear();
   reply_.resp3 = false;
   logged_in_ = port_.settings.password.empty();

@@ -219,6 +219,7 @@ void Conversation::submit() {
   models::redis::Batch batch = port_.new_batch();
   batch.r = r_;
   batch.w = w_;
+  batch.n = n_;
   batch.requests.reserve(std::min(queue_.size(), requests_of_a_batch));
   constexpr unsigned apart = flag::writes | flag::slow;
   unsigned flags = 0;

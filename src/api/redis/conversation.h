@@ -153,6 +153,7 @@ class Conversation final : public http::Session {
   std::uint8_t database_ = 0;
   std::uint8_t r_ = 0;  // see Batch
   std::uint8_t w_ = 0;
+  std::uint8_t n_ = 0;
   std::string name_;
   std::string library_;
   std::string library_version_;

@@ -51,6 +51,7 @@ struct Batch {
   // Under gossip: the connection's quorums. 0: the keyspace's. They go into no log.
   std::uint8_t r = 0;
   std::uint8_t w = 0;
+  std::uint8_t n = 0;
 };
 BOOST_DESCRIBE_STRUCT(Batch, (), (requests, unix_ms, seed, quota, longest_string))
 

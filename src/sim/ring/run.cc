@@ -25,13 +25,17 @@ Plot draw_plot(Rng rng) {
           .round_time = rng.chance(0.7) ? Duration() : Duration(300ms)};
 }
 
+// In every other key it is so long that the key is soon stored in parts.
+std::string name_of(const std::string& key, Token token) {
+  return std::to_string(token) + std::string(key.back() % 2 == 0 ? 1500 : 0, '.');
+}
+
 // The first letter of a key tells its type: counter, set, hash, or a counter in a field.
 Line to_add(const std::string& key, Token token) {
   const std::string bit = std::to_string(std::uint64_t{1} << token);
   if (key[0] == 'c') return {"incrby", key, bit};
   if (key[0] == 'f') return {"hincrby", key, "n", bit};
-  return key[0] == 's' ? Line{"sadd", key, std::to_string(token)}
-                       : Line{"hset", key, std::to_string(token), "v"};
+  return key[0] == 's' ? Line{"sadd", key, name_of(key, token)} : Line{"hset", key, name_of(key, token), "v"};
 }
 
 Line to_read(const std::string& key) {
@@ -91,8 +95,9 @@ class Run {
     const char type = "csfh"[rng_.below(4)];
     const std::string key = fmt::format("{}{}", type, serials_[type]);
     // Where a disk may be lost, one copy is not enough.
-    const eventual::Quorum quorum{static_cast<std::uint32_t>(rng_.between(1, 2)),
-                                  may_lose_ || rng_.chance(0.3) ? 2U : 1U};
+    eventual::Quorum quorum{static_cast<std::uint32_t>(rng_.between(1, 2)),
+                            may_lose_ || rng_.chance(0.3) ? 2U : 1U};
+    if (rng_.chance(0.3)) quorum.n = std::max(quorum.r, quorum.w);
     const auto ask = [&](const Line& line, auto then) {
       client.waits = true;
       client.at->ask(line, quorum, [this, &client, key, then](const std::string& reply) {
@@ -104,6 +109,16 @@ class Run {
       });
     };
     const double choice = rng_.unit();
+    const bool one = type == 's' || type == 'h';
+    if (choice < 0.3 && one) {
+      const auto token = static_cast<Token>(rng_.below(judge_.tokens(key) + 1));
+      return ask({type == 's' ? "sismember" : "hexists", key, name_of(key, token)},
+                 [this, key, token](const std::string& reply, auto& sight) {
+                   Tokens found = sight.present;
+                   reply == ":1\r\n" ? void(found.insert(token)) : void(found.erase(token));
+                   judge_.read(key, found, sight);
+                 });
+    }
     if (choice < 0.45)
       return ask(to_read(key), [this, key](const std::string& reply, auto& sight) {
         judge_.read(key, tokens_in(key, reply), sight);
@@ -114,11 +129,9 @@ class Run {
       return ask(to_add(key, token),
                  [this, key, token](const auto&, auto& sight) { judge_.added(key, token, sight); });
     }
-    const bool one = type == 's' || type == 'h';
     if (!one && serials_[type] % 2 == 0) return;  // of half the counters nothing may be missing
     const auto token = one ? static_cast<Token>(rng_.below(judge_.tokens(key) + 1)) : Judge::every;
-    const Line line =
-        one ? Line{type == 's' ? "srem" : "hdel", key, std::to_string(token)} : Line{"del", key};
+    const Line line = one ? Line{type == 's' ? "srem" : "hdel", key, name_of(key, token)} : Line{"del", key};
     // A write that reaches no owner has not seen what its connection saw earlier.
     const bool sees = client.at->site().owns_whole(eventual::range_of(eventual::key_of(0, key)));
     ask(line,

@@ -45,6 +45,18 @@ struct Trial : Scene {
         },
         60s);
   }
+  [[nodiscard]] const eventual::Nodes& owners(const std::string& key) {
+    return at(1).site().ring[eventual::range_of(eventual::key_of(0, key))].owners;
+  }
+  [[nodiscard]] bool has(NodeId member, const std::string& key) {
+    return !at(member.value).site().store.get(eventual::key_of(0, key)).empty();
+  }
+  void fill_hash(int fields, std::size_t bytes_of_each) {
+    Line line{"hset", "k"};
+    for (int i = 0; i < fields; ++i)
+      line.insert(line.end(), {std::to_string(i), std::string(bytes_of_each, 'v')});
+    ASSERT_EQ(call(at(1), line), fmt::format(":{}\r\n", fields));
+  }
   void fill(std::size_t n, const std::string& prefix, int keys, eventual::Quorum quorum) {
     for (int first = 0; first < keys; first += 100) {
       Line line{"mset"};
@@ -132,6 +144,48 @@ TEST(Ring, ALostDiskProvesNoKeyAbsent) {
   EXPECT_EQ(ring.ask(1, {"get", "k"}), "$2\r\n51\r\n");
 }
 
+TEST(Ring, ALostDiskGoesOnWithNoOldRun) {
+  Trial ring;
+  for (int i = 0; i < 50; ++i) ring.call(ring.at(1), {"incr", "k"}, {3, 3});
+  ring.cut(1, 4);
+  EXPECT_EQ(ring.call(ring.at(1), {"incr", "k"}, {2, 2}), ":51\r\n");
+  ring.at(1).machine.stop(Drive::Survival::all, "its disk dies");
+  ring.at(1).lose_state();
+  ring.cut(2, 2);
+  ring.kernel.network.pull_down(1);
+  ring.at(1).start();
+  EXPECT_EQ(ring.call(ring.at(1), {"incr", "k"}, {2, 2}), ":51\r\n") << "n3 has missed one";
+  ring.kernel.network.pull_down(2);
+  ASSERT_TRUE(ring.rests());
+  EXPECT_EQ(ring.ask(1, {"get", "k"}), "$2\r\n52\r\n");
+}
+
+TEST(Ring, AWriteThatTooFewDisksHaveIsUncertainAndMayAppear) {
+  Trial ring;
+  for (const std::size_t n : {2U, 3U}) ring.at(n).machine.stall(true);
+  EXPECT_THAT(ring.call(ring.at(1), {"set", "k", "v"}, {1, 2}), StartsWith("-UNCERTAIN"));
+  for (const std::size_t n : {2U, 3U}) ring.at(n).machine.stall(false);
+  ASSERT_TRUE(ring.rests());
+  EXPECT_EQ(ring.ask(2, {"get", "k"}), "$1\r\nv\r\n");
+}
+
+TEST(Ring, NoSideOfAPartitionTakesALock) {
+  Trial ring;
+  ring.cut(1, 1);
+  for (const std::size_t n : {1U, 2U}) EXPECT_THAT(ring.ask(n, {"set", "k", "v", "nx"}), StartsWith("-ERR"));
+}
+
+TEST(Ring, TheNextOwnersHaveTheKeysBeforeReadsGoToThem) {
+  Trial ring({.copies = 1, .round_time = {}});
+  ring.fill(1, "key", 30, {});
+  ASSERT_TRUE(ring.rests());
+  const auto rows_at = [&](std::size_t n) { return ring.at(n).site().store.totals().rows; };
+  ASSERT_NE(rows_at(3), 0U);
+  ring.at(1).group().leave(NodeId(3), nullptr);
+  ASSERT_TRUE(ring.run_until([&] { return rows_at(1) + rows_at(2) == 30; }, 60s));
+  EXPECT_TRUE(ring.at(1).site().charter.moving());
+}
+
 TEST(Ring, AMoveWaitsForTheOnlyCopy) {
   Trial ring({.copies = 1, .round_time = {}});
   ring.fill(1, "key", 30, {});
@@ -194,6 +248,79 @@ TEST(Ring, RepairCostsWhatDiffers) {
   ring.kernel.network.pull_down(1);
   EXPECT_TRUE(ring.rests(2s));
   EXPECT_LT(ring.bytes_sent - before, 30'000U);
+}
+
+TEST(Ring, ACommandOnOneFieldCostsLittleOfItsHash) {
+  Trial ring({.founders = 4});
+  ring.fill_hash(2000, 200);
+  ASSERT_TRUE(ring.rests());
+  for (std::size_t n = 1; n <= 4; ++n) {
+    const std::string field = std::to_string(n);
+    const std::uint64_t before = ring.bytes_sent;
+    EXPECT_EQ(ring.call(ring.at(n), {"hset", "k", field, "1"}), ":0\r\n");
+    EXPECT_EQ(ring.call(ring.at(n), {"hincrby", "k", field, "1"}), ":2\r\n");
+    EXPECT_EQ(ring.call(ring.at(n), {"expire", "k", "1000"}), ":1\r\n");
+    EXPECT_EQ(ring.call(ring.at(n), {"hdel", "k", field}), ":1\r\n");
+    EXPECT_EQ(ring.call(ring.at(n), {"hexists", "k", field}), ":0\r\n");
+    EXPECT_LT(ring.bytes_sent - before, 200'000U) << "half of the hash";
+  }
+  const NodeId away = ring.owners("k").back();
+  ring.cut(1, 1U << (away.value - 1));
+  ring.ask(ring.owners("k").front().value, {"hset", "k", "new", "v"});
+  const std::uint64_t before = ring.bytes_sent;
+  ring.kernel.network.pull_down(1);
+  ASSERT_TRUE(ring.rests(5s));
+  EXPECT_LT(ring.bytes_sent - before, 100'000U);
+  EXPECT_EQ(ring.ask(away.value, {"hlen", "k"}), ":1997\r\n");
+}
+
+TEST(Ring, ALargeHashGoesWhole) {
+  Trial ring({.founders = 4, .round_time = {}});
+  for (const Line& end : {Line{"del", "k"}, Line{"expire", "k", "0"}, Line{"pexpire", "k", "1"}}) {
+    ring.fill_hash(50, 500);
+    ASSERT_TRUE(ring.rests());
+    EXPECT_EQ(ring.call(ring.at(2), end), ":1\r\n");
+    ring.run_for(5ms);
+    EXPECT_EQ(ring.call(ring.at(3), {"hset", "k", "new", "v"}), ":1\r\n");
+    EXPECT_EQ(ring.call(ring.at(4), {"hlen", "k"}), ":1\r\n");
+    EXPECT_EQ(ring.call(ring.at(1), {"hdel", "k", "new"}), ":1\r\n");
+    ASSERT_TRUE(ring.is_empty());
+  }
+}
+
+// Each side has a live member in its excerpt, and together they have none.
+TEST(Ring, ExcerptsThatDisagreeShowNoHashThatIsGone) {
+  Trial ring;
+  ring.fill_hash(2, 9000);
+  ASSERT_TRUE(ring.rests());
+  ring.cut(1, 1);
+  ring.ask(1, {"hdel", "k", "0"});
+  ring.ask(2, {"hdel", "k", "1"});
+  ring.kernel.network.pull_down(1);
+  EXPECT_EQ(ring.call(ring.at(1), {"exists", "k"}, {3, 3}), ":0\r\n");
+}
+
+TEST(Ring, AConnectionWithASmallerNAsksOnlyTheFirstOwners) {
+  Trial ring({.founders = 4});
+  const eventual::Nodes owners = ring.owners("k");
+  const eventual::Quorum first{1, 1, 1};
+  EXPECT_EQ(ring.call(ring.at(owners[2].value), {"set", "k", "v"}, first), "+OK\r\n");
+  EXPECT_TRUE(ring.has(owners[0], "k"));
+  EXPECT_FALSE(ring.has(owners[1], "k"));
+  EXPECT_EQ(ring.call(ring.at(owners[1].value), {"get", "k"}, first), "$1\r\nv\r\n") << "R + W > N";
+  ring.call(ring.at(owners[0].value), {"set", "k", "w"}, first);
+  ASSERT_TRUE(ring.rests());
+  ring.cut(1, 1U << (owners[0].value - 1));
+  for (std::size_t n = 1; n <= 4; ++n) EXPECT_EQ(ring.call(ring.at(n), {"get", "k"}, first), "$1\r\nw\r\n");
+}
+
+TEST(Ring, ManyMembersServeAndOneLeaves) {
+  const auto members = static_cast<std::uint32_t>(from_environment("QUORATE_MEMBERS", 16));
+  Trial ring({.founders = members, .zones = 3, .round_time = {}});
+  ring.fill(1, "key", 200, {});
+  ring.at(1).group().leave(NodeId(members), nullptr);
+  ASSERT_TRUE(ring.run_until([&] { return ring.at(2).site().charter.had(NodeId(members)); }, 30s));
+  EXPECT_EQ(ring.call(ring.at(2), {"dbsize"}), ":200\r\n");
 }
 
 TEST(Ring, ReadsAvoidASlowReplica) {

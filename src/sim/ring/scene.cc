@@ -12,6 +12,12 @@ namespace {
 
 constexpr const char* keyspace_name = "carts";
 
+std::string told(const Bytes& reply) {
+  std::string text = codec::to_json(reply);
+  std::erase(text, '.');  // with which names are made long
+  return text;
+}
+
 }  // namespace
 
 Resident::Resident(Scene& scene, Machine& its_machine) : machine(its_machine), scene_(&scene) {
@@ -64,13 +70,14 @@ void Resident::ask(const Line& line, eventual::Quorum quorum, std::function<void
                              static_cast<std::int64_t>(unix_us() / 1000)};
   batch.r = static_cast<std::uint8_t>(quorum.r);
   batch.w = static_cast<std::uint8_t>(quorum.w);
-  group_->execute(std::move(batch),
-                  [this, line, done = std::move(done)](const models::redis::Result& result) {
-                    if (scene_->narrator)
-                      say(Level::info, fmt::format("{} {} {}: {}", line[0], line.size() > 1 ? line[1] : "",
-                                                   line.back(), codec::to_json(result.replies)));
-                    done(result.replies.str());
-                  });
+  batch.n = static_cast<std::uint8_t>(quorum.n);
+  group_->execute(
+      std::move(batch), [this, line, done = std::move(done)](const models::redis::Result& result) {
+        if (scene_->narrator)
+          say(Level::info, fmt::format("{} {} {}: {}", line[0], line.size() > 1 ? line[1] : "",
+                                       line.size() > 2 ? line[2].substr(0, 20) : "", told(result.replies)));
+        done(result.replies.str());
+      });
   machine.settle();
 }
 

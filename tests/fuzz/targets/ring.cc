@@ -57,8 +57,7 @@ void check_store(const ev::Group& group) {
   std::array<std::uint64_t, ev::range_count> sums{};
   const auto at = group.state().cursor(ev::table::rows);
   for (at->seek({}); at->valid(); at->next(), ++rows) {
-    require(at->key().size() >= ev::key_head_bytes && ev::value_in(Bytes::copy(at->value())),
-            "a malformed row");
+    require(at->key().size() >= ev::key_head_bytes && ev::value_in(store.get(at->key())), "a malformed row");
     sums[ev::range_of(at->key())] += ev::hash_of(at->key(), at->value());
   }
   require(rows == store.totals().rows, "a wrong count of rows");
@@ -67,11 +66,22 @@ void check_store(const ev::Group& group) {
 }
 
 void play(Choices& choices) {
-  const std::vector<sim::ring::Line> lines{
-      {"get", "k"},     {"incr", "k"},     {"incrbyfloat", "k", "0.5"}, {"set", "k", "v", "px", "50"},
-      {"hgetall", "k"}, {"smembers", "k"}, {"hincrby", "k", "", "1"},   {"sadd", "k", ""},
-      {"pttl", "k"},    {"persist", "k"},  {"expire", "k", "1"},        {"del", "k"},
-      {"scan", "0"},    {"dbsize"}};
+  const std::vector<sim::ring::Line> lines{{"get", "k"},
+                                           {"incr", "k"},
+                                           {"incrbyfloat", "k", "0.5"},
+                                           {"set", "k", "v", "px", "50"},
+                                           {"hgetall", "k"},
+                                           {"smembers", "k"},
+                                           {"hincrby", "k", "", "1"},
+                                           {"sadd", "k", ""},
+                                           {"pttl", "k"},
+                                           {"persist", "k"},
+                                           {"expire", "k", "1"},
+                                           {"del", "k"},
+                                           {"scan", "0"},
+                                           {"dbsize"},
+                                           {"hset", "k", "a", std::string(9000, 'v'), "b", "", "c", ""},
+                                           {"hdel", "k", "a"}};
   sim::ring::Scene scene({.founders = 2, .copies = 2, .round_time = {}}, Rng(1));
   sim::ring::Resident& target = *scene.residents[0];
   const sim::ring::Resident& sender = *scene.residents[1];
