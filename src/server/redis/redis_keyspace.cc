@@ -74,8 +74,9 @@ class RedisKeyspace final : public Service {
   void start(std::function<void()> ready) override {
     if (!serves_) return listeners_.await_leader(std::move(ready));
     ready_timer_.expires_after(10ms);
-    ready_timer_.async_wait([this, ready = std::move(ready)](boost::system::error_code cancelled) mutable {
-      if (cancelled) return;
+    ready_timer_.async_wait([this, alive = std::weak_ptr(alive_),
+                             ready = std::move(ready)](boost::system::error_code cancelled) mutable {
+      if (cancelled || alive.expired()) return;
       if (!serves_()) return start(std::move(ready));
       spdlog::info("keyspace {}: ready to serve client requests", served_.config.name);
       ready();
@@ -83,6 +84,7 @@ class RedisKeyspace final : public Service {
   }
   void shutdown(std::function<void()> done) override {
     ready_timer_.cancel();
+    alive_.reset();
     listeners_.shutdown(std::move(done));
   }
   runtime::Keyspace& keyspace() override { return served_.keyspace; }
@@ -111,6 +113,7 @@ class RedisKeyspace final : public Service {
   MakeRedisSubject subject_;
   std::function<bool()> serves_;  // null under a log protocol
   boost::asio::steady_timer ready_timer_{served_.io()};
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();  // cancel() misses a wait that has just ended
   std::unique_ptr<api::redis::Backend> backend_;
   std::optional<api::redis::Port> port_;
   MemberPages pages_;
