@@ -162,6 +162,7 @@ std::string execute(const Command& command, const redis::Batch& batch, std::span
     }
     if (edit.apply()) seen.changed = true;
     if (seen.partial && edit.has_removed_all()) seen.lacks = true;
+    if (seen.partial && shape_of(seen.value).ends_ms != 0) seen.lacks = true;
   }
   return reply;
 }

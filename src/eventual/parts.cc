@@ -21,6 +21,10 @@ void set_bit(std::string& bits, Part part, bool set) {
 
 bool has_kind(const Value& value, Kind kind) { return std::ranges::count(value, kind, &Cell::kind) != 0; }
 
+// A copy that had the time to live and only some members could remove both, and the others would live for
+// ever. One that learnt of its removal without that of the members would show them again.
+bool has_only_members(const Value& value) { return std::ranges::all_of(value, &Cell::is_member); }
+
 }  // namespace
 
 Part part_of(std::string_view member) {
@@ -67,7 +71,7 @@ std::optional<Part> Head::first_live() const {
   return std::nullopt;
 }
 
-bool Head::is_plain() const { return !has_kind(cells, Kind::string) && (fields == 0 || members == 0); }
+bool Head::is_plain() const { return has_only_members(cells) && (fields == 0 || members == 0); }
 
 Bytes row_of_head(const Head& head) { return Bytes::adopt(head_mark + codec::encode(head).str()); }
 
@@ -88,8 +92,7 @@ bool shows_shape(const Value& merged, Part witness) {
   const auto proves = [witness](const Cell& cell) {
     return cell.is_member() && cell.live() && part_of(cell.name.view()) == witness;
   };
-  return !has_kind(merged, Kind::string) &&
-         !(has_kind(merged, Kind::field) && has_kind(merged, Kind::member)) &&
+  return has_only_members(merged) && !(has_kind(merged, Kind::field) && has_kind(merged, Kind::member)) &&
          std::ranges::any_of(merged, proves);
 }
 

@@ -91,10 +91,10 @@ TEST_F(Stores, TheTombstonesOfALargeHashAreCollectedPartByPart) {
   EXPECT_TRUE(shelf.is_empty(table::chores));
 }
 
-TEST_F(Stores, AHashThatEndedWithATimeToLiveTravelsWholeUntilAllKnowOfThat) {
+TEST_F(Stores, AHashWithATimeToLiveTravelsWholeUntilAllKnowOfItsEnd) {
   write([](Edit& edit) { edit.expire(1); });
   fill();
-  EXPECT_TRUE(gives_excerpts());
+  EXPECT_FALSE(gives_excerpts());
   write([](Edit& edit) { edit.remove_all(); });
   fill();
   EXPECT_FALSE(gives_excerpts());

@@ -183,14 +183,9 @@ void Edit::remove(Cells cells) {
   }
 }
 
-// A copy that learnt the end of the time to live without that of the members would show them again. So the
-// key gets a tombstone of a string, which removes nothing. Until that is collected no excerpt stands for it.
 void Edit::remove_all() {
   has_removed_all_ = true;
   remove(*value_);
-  const Cell* expiry = last_put(slot_of(*value_, Kind::expiry, ""));
-  if (expiry != nullptr && std::ranges::any_of(*value_, &Cell::is_member))
-    changes_.push_back({.kind = Kind::string, .writer = expiry->writer, .round = author_->round});
 }
 
 void Edit::remove_all_but(Kind kind) {

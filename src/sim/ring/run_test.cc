@@ -259,7 +259,6 @@ TEST(Ring, ACommandOnOneFieldCostsLittleOfItsHash) {
     const std::uint64_t before = ring.bytes_sent;
     EXPECT_EQ(ring.call(ring.at(n), {"hset", "k", field, "1"}), ":0\r\n");
     EXPECT_EQ(ring.call(ring.at(n), {"hincrby", "k", field, "1"}), ":2\r\n");
-    EXPECT_EQ(ring.call(ring.at(n), {"expire", "k", "1000"}), ":1\r\n");
     EXPECT_EQ(ring.call(ring.at(n), {"hdel", "k", field}), ":1\r\n");
     EXPECT_EQ(ring.call(ring.at(n), {"hexists", "k", field}), ":0\r\n");
     EXPECT_LT(ring.bytes_sent - before, 200'000U) << "half of the hash";
@@ -285,6 +284,25 @@ TEST(Ring, ALargeHashGoesWhole) {
     EXPECT_EQ(ring.call(ring.at(4), {"hlen", "k"}), ":1\r\n");
     EXPECT_EQ(ring.call(ring.at(1), {"hdel", "k", "new"}), ":1\r\n");
     ASSERT_TRUE(ring.is_empty());
+  }
+}
+
+TEST(Ring, ACopyWithATimeToLiveHasAllMembersThatEndWithIt) {
+  for (const Line& last : {Line{"expire", "k", "5"}, Line{"hset", "k", "1", "w"}}) {
+    Trial ring({.founders = 4});
+    ring.fill_hash(50, 500);
+    if (last[0] != "expire") ring.call(ring.at(1), {"expire", "k", "5"}, {3, 3});
+    ASSERT_TRUE(ring.rests());
+    std::size_t other = 1;
+    while (eventual::among(ring.owners("k"), NodeId(other))) ++other;
+    ring.cut(1, 1U << (ring.owners("k").back().value - 1));  // so the hint stays
+    EXPECT_THAT(ring.call(ring.at(other), last), StartsWith(":"));
+    ring.cut(2, 1U << (other - 1));
+    ring.run_for(6s);
+    ring.ask(other, {"hset", "k", "new", "v"});
+    for (const std::uint64_t wall : {1U, 2U}) ring.kernel.network.pull_down(wall);
+    ASSERT_TRUE(ring.rests());
+    EXPECT_EQ(ring.ask(1, {"hlen", "k"}), ":1\r\n") << last[0];
   }
 }
 
