@@ -74,8 +74,15 @@ api::redis::Standing redis_standing(const Served& served) {
                                 its.term,
                                 served.keyspace.replica().applied().value,
                                 {}};
-  for (const auto& server : its.servers)
-    standing.members.push_back({server.id.value, server.address, server.voter});
+  // A seat has no address of its own.
+  const node::Seating* pool = served.keyspace.seated() ? served.node.seating() : nullptr;
+  auto nodes = pool != nullptr ? pool->nodes() : node::Io::Addresses();
+  for (const auto& server : its.servers) {
+    std::string address = pool != nullptr ? "-" : server.address;
+    if (const auto& urls = nodes[server.id]; !urls.empty())
+      address = net::to_string(net::parse_own_address(urls.front()).value_or(net::Address{urls.front()}));
+    standing.members.push_back({server.id.value, std::move(address), server.voter});
+  }
   return standing;
 }
 
