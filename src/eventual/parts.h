@@ -50,8 +50,8 @@ BOOST_DESCRIBE_STRUCT(Head, (), (cells, ends_ms, hash, bytes, fields, members, u
 [[nodiscard]] std::size_t bytes_behind(std::string_view row);     // with its parts
 
 // Whether excerpts that all have the part `witness` may stand for their values, once they are merged. A live
-// member there proves that the key exists. And the key must have had only one type lately: the tombstones of
-// an earlier one must reach a copy in one piece, or its members would show again there.
+// member there proves that the key exists. And the key must have had no time to live and only one type
+// lately: tombstones of an earlier type must reach a copy in one piece, or its members would show again.
 [[nodiscard]] bool shows_shape(const Value& merged, Part witness);
 
 }  // namespace quorate::eventual
