@@ -274,6 +274,8 @@ def a_pool_counts_its_requests_and_saves_it() -> None:
                 rates = {node['name']: int(node.get('requests_a_second', 0)) for node in json.loads(pool.do('nodes', '--json'))['nodes']}
                 return replies == ['v'] * 100 and rates['n2'] > 10 + 2 * max(rates['n1'], rates['n3'])
             wait_for('the load of n2', n2_has_most, 60)
+            members = sorted(line.split()[1] for line in Client(port)('quorate', 'members').splitlines())
+            assert members == [f'{node.host}:{pool.peer}' for node in pool.running()], members
             assert '2 keyspaces saved' in pool.do('snapshot', 'save', '--all', folder + '/backup')
         new = Pool(folder + '/new')
         for node in new.nodes.values():
