@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "eventual/charter.h"
+#include "eventual/backup.h"
 #include "registry/registry.h"
 #include "server/ethereum/chain_keyspace.h"
 #include "server/redis/gossip_keyspace.h"
@@ -12,7 +12,8 @@ namespace quorate::server {
 std::span<const Logless> logless_protocols() {
   static const std::vector<Logless> all = {
       // One line for each.
-      {"gossip", "redis", 3, &gossip_group, &serve_gossip, &eventual::make_charter_model},
+      {"gossip", "redis", 3, &gossip_group, &serve_gossip, &eventual::make_charter_model,
+       &eventual::marks_backup, &eventual::restore},
       {"pow", "ethereum", 3, &chain_group, &serve_chain},
       {"pos", "ethereum", 4, &chain_group, &serve_chain},
       {"dpos", "ethereum", 4, &chain_group, &serve_chain},

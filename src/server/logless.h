@@ -25,6 +25,10 @@ struct Logless {
   // The model of a small replicated log that holds its members. With one they can change, and a pool can
   // place it. Without, they are the cluster's first members.
   std::unique_ptr<models::Model> (*members)() = nullptr;
+  // Where it has snapshots of its own form: the row that tells one, and how one fills an empty state.
+  // Their table 1 has a row for each key.
+  bool (*marks_backup)(storage::Table table, std::string_view key) = nullptr;
+  std::expected<std::uint64_t, std::string> (*restore)(const std::string& file, storage::Engine&) = nullptr;
 };
 
 [[nodiscard]] std::span<const Logless> logless_protocols();

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "api/etcd/password.h"
-#include "eventual/backup.h"
 #include "models/consul/backup.h"
 #include "models/etcd/alarms.h"
 #include "models/etcd/audit.h"
@@ -62,7 +61,7 @@ std::expected<Store, std::string> open_store(const std::string& path, std::uniqu
 // The first format does not name its model. Every tree of znodes has this row. etcd's model can not have it:
 // all of its keys in that table have another length.
 std::expected<const DataModel*, std::string> model_of_rows(const std::string& file,
-                                                           bool* by_gossip = nullptr) {
+                                                           const Logless** saved_by = nullptr) {
   const std::string mark = models::znode::child_key("/", "zookeeper");
   const char* found = "etcd";
   const auto read =
@@ -70,8 +69,11 @@ std::expected<const DataModel*, std::string> model_of_rows(const std::string& fi
         if (table == models::znode::table::children && key == mark) found = "zookeeper";
         if (models::consul::is_mark(table, key)) found = "consul";
         if (table == models::redis::table::meta && key == models::redis::state_key) found = "redis";
-        if (eventual::marks_backup(table, key)) found = "redis";
-        if (eventual::marks_backup(table, key) && by_gossip != nullptr) *by_gossip = true;
+        for (const Logless& protocol : logless_protocols()) {
+          if (protocol.marks_backup == nullptr || !protocol.marks_backup(table, key)) continue;
+          found = protocol.model;
+          if (saved_by != nullptr) *saved_by = &protocol;
+        }
         if (models::ethereum::is_mark(table, key)) found = "ethereum";
       });
   if (!read) return std::unexpected(read.error());
@@ -96,8 +98,8 @@ std::expected<BackupStatus, std::string> first_format_status(const std::string& 
   if (!engine) return std::unexpected(engine.error().what);
   std::uint32_t hash = 0;
   std::uint64_t entries = 0;
-  bool by_gossip = false;
-  const auto kind = model_of_rows(file, &by_gossip);
+  const Logless* saved_by = nullptr;
+  const auto kind = model_of_rows(file, &saved_by);
   if (!kind) return std::unexpected(kind.error());
   const auto model = (*kind)->make(MemoryBudget().answers);
   static_assert(models::etcd::table::meta == models::znode::table::meta);
@@ -107,11 +109,11 @@ std::expected<BackupStatus, std::string> first_format_status(const std::string& 
         hash = storage::crc32c(key, hash);
         hash = storage::crc32c(value, hash);
         inspection.row(table, key, value);
-        if (by_gossip ? table == eventual::table::rows : models::consul::is_entry(table)) ++entries;
+        if (saved_by != nullptr ? table == storage::Table{1} : models::consul::is_entry(table)) ++entries;
         if (table == models::etcd::table::meta) (*engine)->put(table, key, Bytes::copy(value));
       });
   if (!read) return std::unexpected(read.error());
-  if (by_gossip) return BackupStatus{.hash = hash, .keys = entries, .bytes = read->bytes};
+  if (saved_by != nullptr) return BackupStatus{.hash = hash, .keys = entries, .bytes = read->bytes};
   BackupStatus status{.hash = hash, .bytes = read->bytes, .flaw = inspection.verdict().value_or("")};
   if (auto* store = dynamic_cast<models::etcd::EtcdModel*>(model.get())) {
     store->open(**engine);
@@ -254,14 +256,17 @@ std::expected<runtime::RestoreConfig, std::string> plan_restore(const Config& co
                                                                 const RestoreOptions& options) {
   auto file = open_snapshot(backup);
   if (!file) return std::unexpected(file.error());
-  bool by_gossip = false;
-  auto model = *file ? find_data_model("etcd") : model_of_rows(backup, &by_gossip);
+  const Logless* saved_by = nullptr;
+  auto model = *file ? find_data_model("etcd") : model_of_rows(backup, &saved_by);
   if (model) model = if_fitting(*model, keyspace, options);
   if (!model) return std::unexpected(model.error());
-  if (by_gossip != (keyspace.protocol == "gossip"))
-    return std::unexpected(
-        "a snapshot of a keyspace by gossip fits the protocol gossip, and no other snapshot does");
-  const auto protocol = by_gossip ? &registry::for_directory() : registry::find(keyspace.protocol);
+  const Logless* logless = find_logless(keyspace.protocol);
+  if (saved_by != (logless != nullptr && logless->restore != nullptr ? logless : nullptr)) {
+    const std::string name = (saved_by != nullptr ? saved_by : logless)->name;
+    return std::unexpected("a snapshot of a keyspace by " + name + " fits the protocol " + name +
+                           ", and no other snapshot does");
+  }
+  const auto protocol = saved_by != nullptr ? &registry::for_directory() : registry::find(keyspace.protocol);
   if (!protocol) return std::unexpected(protocol.error());
   runtime::RestoreConfig how;
   how.id_by_state = true;
@@ -282,11 +287,13 @@ std::expected<runtime::RestoreConfig, std::string> plan_restore(const Config& co
     };
   }
   how.segment_bytes = config.segment_bytes;
-  if (by_gossip) {  // its log holds only the members, and begins empty
-    how.runs->name = find_logless(keyspace.protocol)->name;
-    how.model = &eventual::make_charter_model;
+  if (saved_by != nullptr) {  // its log holds only the members, and begins empty
+    how.runs->name = saved_by->name;
+    how.model = saved_by->members;
     how.fill = [](storage::Engine& /*log's state*/) { return runtime::Restored{Index(1)}; };
-    how.fill_companion = [backup](storage::Engine& engine) { return eventual::restore(backup, engine); };
+    how.fill_companion = [backup, saved_by](storage::Engine& state) {
+      return saved_by->restore(backup, state);
+    };
   }
   if (!*file) return how;
   how.fill = [backup](storage::Engine& engine) -> std::expected<runtime::Restored, std::string> {
