@@ -57,10 +57,10 @@ class GossipSubject final : public dashboard::Subject {
         page.next = at->key();
         break;
       }
-      bytes += at->value().size() + 1024;
+      bytes += eventual::bytes_behind(at->value()) + 1024;
       const std::string_view name = at->key().substr(eventual::key_head_bytes);
       if (!dashboard::mentions(name, query.search)) continue;
-      if (const auto seen = look_at(Bytes::copy(at->value()))) {
+      if (const auto seen = look_at(site().store.get(at->key()))) {
         page.rows.push_back(
             {.key = Bytes::adopt(fmt::format("{} {}", eventual::database_of(at->key()), name)),
              .preview = dashboard::preview_of(seen->text),
