@@ -63,7 +63,7 @@ class Rules {
     if (spec.replicas == 0)
       spec.replicas = static_cast<std::uint32_t>(std::clamp<std::size_t>(atlas_->count(Duty::active), 1, 3));
     if (auto fits = check_new(spec); !fits) return fits;
-    if (auto fits = check_replicas(spec.replicas); !fits) return fits;
+    if (auto fits = check_replicas(spec.replicas, spec); !fits) return fits;
     if (const auto* other = at_port(spec.port))
       return refuse("keyspace '{}' has port {}", other->spec.name, spec.port);
     KeyspaceRow& row = add(std::move(spec));
@@ -111,7 +111,7 @@ class Rules {
       row.pinned = amend.pinned.value_or(row.pinned);
       if (amend.replicas) {
         if (row.pinned) return refuse("keyspace '{}' is pinned to its members: add --movable", row.spec.name);
-        if (auto fits = check_replicas(*amend.replicas); !fits) return fits;
+        if (auto fits = check_replicas(*amend.replicas, row.spec); !fits) return fits;
         row.spec.replicas = *amend.replicas;
       }
       if (amend.protocol.empty() || amend.protocol == row.next_protocol) return {};
@@ -228,9 +228,10 @@ class Rules {
     return {};
   }
 
-  [[nodiscard]] Ruled check_replicas(std::uint32_t replicas) const {
-    if (replicas == 0 || replicas > most_replicas)
-      return refuse("a keyspace has 1 to {} replicas", most_replicas);
+  [[nodiscard]] Ruled check_replicas(std::uint32_t replicas, const Spec& spec) const {
+    constexpr std::uint32_t most_of_a_ring = 64;  // no request of a client goes through its log
+    if (replicas == 0 || replicas > (spec.protocol == "gossip" ? most_of_a_ring : most_replicas))
+      return refuse("a keyspace has 1 to {} replicas, and by gossip up to {}", most_replicas, most_of_a_ring);
     if (const std::size_t nodes = atlas_->count(Duty::active); replicas > nodes)
       return refuse("{} replicas need as many nodes, and {} take replicas", replicas, nodes);
     return {};

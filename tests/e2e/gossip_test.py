@@ -298,6 +298,21 @@ def a_pool_places_and_moves_it() -> None:
             wait_for(f'all keys at {node.name}', lambda: Client(port, node.host)('dbsize') == 100)
 
 
+def a_ring_in_a_pool_has_more_members_than_a_log_may() -> None:
+    with tempfile.TemporaryDirectory() as folder, Pool(folder, 11) as pool:
+        assert '1 to 9 replicas' in pool.refused('keyspace', 'create', 'log', '--port', str(free_port()), '--replicas', '10')
+        port = pool.create('carts', '--model', 'redis', '--protocol', 'gossip', '--replicas', '10')
+        wait_for('a write', lambda: Client(port)('mset', *(word for i in range(200) for word in (f'key:{i}', i))), 60)
+        pool.do('keyspace', 'set', 'carts', '--replicas', '11')
+
+        def is_spread() -> bool:
+            infos = [Client(port, node.host).info() for node in pool.running()]
+            rows = [int(info['rows']) for info in infos]
+            return all(info['ring_members'] == '11' and info['ring_moving'] == '0' for info in infos) and min(rows) > 0 and sum(rows) == 600
+        wait_for('a share at each node', is_spread, 120, 0.5)
+        assert has_keys(port, 200)
+
+
 def both_sides_of_cap_are_shown() -> None:
     shown = tool(Path(ROOT, 'examples/cap/run'))
     assert 'raft kept 2 of 2 acknowledged writes' in shown and 'gossip kept 4 of 4 acknowledged writes' in shown, shown
@@ -308,5 +323,5 @@ if __name__ == '__main__':
              a_lost_state_comes_back_and_a_backup_is_restored, a_password_and_tls_guard_every_node,
              n_changes_for_the_keyspace_and_for_a_connection, a_dead_member_is_removed,
              a_damaged_log_is_mended_and_an_old_copy_stops, a_pool_counts_its_requests_and_saves_it,
-             a_pool_places_and_moves_it, both_sides_of_cap_are_shown]
+             a_pool_places_and_moves_it, a_ring_in_a_pool_has_more_members_than_a_log_may, both_sides_of_cap_are_shown]
     sys.exit(run([test for test in tests if all(word in test.__name__ for word in sys.argv[1:])]))

@@ -139,7 +139,8 @@ int keyspace(std::vector<std::string> args) {
   });
   for (auto* app : {&show_app, &set_app}) app->add_option("name", name, "the keyspace")->required();
   set_app.add_option("--protocol", protocol, "the new protocol");
-  set_app.add_option("--replicas", replicas, "how many nodes hold it")->check(CLI::Range(1, 9));
+  set_app.add_option("--replicas", replicas, "how many nodes hold it; above 9 only by gossip")
+      ->check(CLI::Range(1, 64));
   auto* pin = set_app.add_flag("--pinned", pinned, "the pool leaves its members alone");
   set_app.add_flag("--movable", movable, "the pool moves it off nodes that drain or stay dead")
       ->excludes(pin);

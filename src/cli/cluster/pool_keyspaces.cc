@@ -108,7 +108,8 @@ void add_pool_verbs(Command& command) {
       ->check(CLI::Range(1, 65535));
   create.add_option("--model", asked->model, "its data model (etcd)");
   create.add_option("--protocol", asked->protocol, "its protocol (raft)");
-  create.add_option("--replicas", asked->replicas, "how many nodes hold it (3)")->check(CLI::Range(1, 9));
+  create.add_option("--replicas", asked->replicas, "how many nodes hold it (3); above 9 only by gossip")
+      ->check(CLI::Range(1, 64));
   create.add_option("--set", asked->settings, "a key of [[keyspace]], such as quota=1GiB; repeatable")
       ->allow_extra_args(false)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
