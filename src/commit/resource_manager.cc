@@ -39,6 +39,15 @@ std::string ResourceManager::describe() const {
          " committed=" + std::to_string(committed_.size()) + " refused=" + std::to_string(refused_.size());
 }
 
+std::optional<std::string> ResourceManager::check_invariants() const {
+  for (const auto& [id, part] : parts_) {
+    if (part.phase != Phase::asked && part.committed.has_value() != (part.phase == Phase::told))
+      return "the outcome of " + to_string(id) + " is known and not told, or told and not known";
+    if (committed_.contains(id)) return to_string(id) + " is open though it has committed";
+  }
+  return std::nullopt;
+}
+
 Numbers::Numbers(const Recovered& recovered, NodeId self) : next_{self, 1, 1} {
   const auto lives = recovered.records.find("lives");
   if (lives == recovered.records.end()) return;

@@ -12,6 +12,7 @@
 
 #include <boost/describe.hpp>
 
+#include "commit/admission.h"
 #include "core/atomic_commit.h"
 
 namespace quorate::commit {
@@ -47,6 +48,7 @@ class ResourceManager {
   [[nodiscard]] std::map<TransactionId, Part>& parts() { return parts_; }
   [[nodiscard]] Part* find(const TransactionId& id);
   [[nodiscard]] std::string describe() const;  // for traces
+  [[nodiscard]] std::optional<std::string> check_invariants() const;
   // It committed here, or its coordinator is done with it: nothing new may begin under this id.
   [[nodiscard]] bool over(const TransactionId& id) const;
   [[nodiscard]] bool committed(const TransactionId& id) const { return committed_.contains(id); }
@@ -75,6 +77,7 @@ class ResourceManager {
 
   template <class Out>
   void ask(Env& env, const TransactionId& id, std::vector<NodeId> nodes, const Bytes& work, Out& out) {
+    if (parts_.size() >= most_open) return;  // as if the question was lost
     parts_[id] = {
         .promised = {id, std::move(nodes), work, {}}, .committed = {}, .durable = {}, .since = env.now};
     out.emit(atomic_commit::AskVote{id, work});

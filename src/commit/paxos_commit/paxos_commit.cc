@@ -75,6 +75,7 @@ void PaxosCommit::step(Env& env, const Input<Message, Request>& input, Out& out)
 // ------------------------------------------------------------------------------------------------ leader
 
 void PaxosCommit::begin(Env& env, const atomic_commit::Begin& begin, Out& out) {
+  if (!commit::admits(begin, open_.size())) return out.emit(atomic_commit::Ended{begin.tag, false});
   const TransactionId id = numbers_.take();
   Open& open = open_[id];
   for (const auto& part : begin.parts) open.nodes.push_back(part.node);
@@ -212,6 +213,7 @@ void PaxosCommit::on(Env& /*env*/, NodeId from, const Phase1a& m, Out& out) {
 }
 
 void PaxosCommit::on(Env& /*env*/, NodeId from, const Phase2a& m, Out& out) {
+  if (std::ranges::any_of(m.values, [&](const Value& value) { return value.ballot != m.ballot; })) return;
   if (parts_.is_settled(m.id)) return post_.send(from, Decision{m.id, false}, out);
   Instances& of = instances_.try_emplace(m.id, Instances{m.id, {}, {}}).first->second;
   if (m.ballot < of.promised) return post_.send(from, Nack{m.id, of.promised}, out);
@@ -283,6 +285,23 @@ void PaxosCommit::hear_self(Env& env, Out& out) {
   post_.deliver([&](const Message& message) {
     with_alternative(message, [&](const auto& m) { on(env, settings_.self, m, out); });
   });
+}
+
+std::optional<std::string> PaxosCommit::check_invariants() const {
+  for (const auto& [id, of] : instances_) {
+    for (const Value& value : of.values) {
+      if (of.promised < value.ballot) return "a value of " + to_string(id) + " is accepted above the promise";
+    }
+  }
+  for (const auto& [id, open] : open_) {
+    if (open.phase == Open::Phase::voting && !open.ballot.none())
+      return to_string(id) + " awaits votes outside of ballot 0";
+    if (open.phase == Open::Phase::phase2 && open.promised.size() < majority())
+      return to_string(id) + " is proposed without the promises of a majority";
+    if (open.phase == Open::Phase::committed && (open.tag || id.coordinator != settings_.self))
+      return to_string(id) + " is remembered by another, or its client was not told";
+  }
+  return parts_.check_invariants();
 }
 
 std::string PaxosCommit::describe() const {

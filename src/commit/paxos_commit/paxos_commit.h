@@ -122,7 +122,7 @@ class PaxosCommit {
 
   void start(Env& env, Out& out);
   void step(Env& env, const Input<Message, Request>& input, Out& out);
-  [[nodiscard]] std::optional<std::string> check_invariants() const { return std::nullopt; }
+  [[nodiscard]] std::optional<std::string> check_invariants() const;
   [[nodiscard]] std::string describe() const;
 
  private:

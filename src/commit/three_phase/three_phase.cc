@@ -9,6 +9,7 @@ namespace quorate::three_phase {
 namespace {
 
 constexpr TimerId three_phase_timer{1};
+constexpr std::uint64_t begins_between_reminders = 64;
 
 RecordKey pre_committed_key(const TransactionId& id) { return "pre_committed/" + to_string(id); }
 
@@ -66,6 +67,9 @@ void ThreePhase::step(Env& env, const Input<Message, Request>& input, Out& out) 
 // ------------------------------------------------------------------------------------------- coordinator
 
 void ThreePhase::begin(Env& env, const atomic_commit::Begin& begin, Out& out) {
+  if (numbers_.next().number % begins_between_reminders == 0 || open_.size() >= commit::most_open)
+    remind(env, out);
+  if (!commit::admits(begin, open_.size())) return out.emit(atomic_commit::Ended{begin.tag, false});
   const TransactionId id = numbers_.take();
   Open& open = open_[id];
   for (const auto& part : begin.parts) open.nodes.push_back(part.node);
@@ -78,9 +82,20 @@ void ThreePhase::begin(Env& env, const atomic_commit::Begin& begin, Out& out) {
     post_.send(part.node, CanCommit{id, open.nodes, part.work, settled}, out, numbers_.durable());
 }
 
+// A node that crashed may have lost its Finished. Only new transactions suffer from that, so they ask for it.
+void ThreePhase::remind(Env& env, Out& out) {
+  for (auto& [id, open] : open_) {
+    if (open.phase != Open::Phase::committed || env.now < open.since + bound()) continue;
+    open.since = env.now;
+    for (const NodeId node : open.nodes) {
+      if (!open.heard.contains(node)) post_.send(node, Decision{id, true}, out);
+    }
+  }
+}
+
 void ThreePhase::on(Env& env, NodeId from, const Vote& m, Out& out) {
   const auto at = open_.find(m.id);
-  if (at == open_.end() || at->second.phase != Open::Phase::voting) return;
+  if (at == open_.end() || !at->second.awaits(Open::Phase::voting, from)) return;
   if (!m.yes) return decide(env, m.id, at->second, false, out);
   at->second.heard.insert(from);
   if (at->second.heard.size() == at->second.nodes.size()) pre_commit(env, m.id, at->second, out);
@@ -96,7 +111,7 @@ void ThreePhase::pre_commit(Env& env, const TransactionId& id, Open& open, Out& 
 
 void ThreePhase::on(Env& env, NodeId from, const Ack& m, Out& out) {
   const auto at = open_.find(m.id);
-  if (at == open_.end() || at->second.phase != Open::Phase::pre_committing) return;
+  if (at == open_.end() || !at->second.awaits(Open::Phase::pre_committing, from)) return;
   at->second.heard.insert(from);
   if (at->second.heard.size() == at->second.nodes.size()) decide(env, m.id, at->second, true, out);
 }
@@ -114,7 +129,7 @@ void ThreePhase::decide(Env& env, const TransactionId& id, Open& open, bool comm
 
 void ThreePhase::on(Env& /*env*/, NodeId from, const Finished& m, Out& /*out*/) {
   const auto at = open_.find(m.id);
-  if (at == open_.end() || at->second.phase != Open::Phase::committed) return;
+  if (at == open_.end() || !at->second.awaits(Open::Phase::committed, from)) return;
   at->second.heard.insert(from);
   if (at->second.heard.size() == at->second.nodes.size()) open_.erase(at);
 }
@@ -139,7 +154,9 @@ void ThreePhase::on(Env& env, NodeId from, const PreCommit& m, Out& out) {
   post_.send(from, Ack{m.id}, out, out.persist({PutRecord{pre_committed_key(m.id), Bytes::copy("1")}}));
 }
 
-void ThreePhase::on(Env& /*env*/, NodeId /*from*/, const Decision& m, Out& out) {
+void ThreePhase::on(Env& /*env*/, NodeId from, const Decision& m, Out& out) {
+  if (m.commit && from == m.id.coordinator && parts_.committed(m.id))
+    post_.send(from, Finished{m.id}, out, parts_.confirmed(m.id));
   parts_.decide(m.id, m.commit, out);
   if (const auto at = open_.find(m.id); at != open_.end() && at->second.phase == Open::Phase::asking)
     open_.erase(at);  // somebody else ended it
@@ -169,7 +186,7 @@ void ThreePhase::on(Env& env, NodeId from, const StateReport& m, Out& out) {
     parts_.decide(m.id, m.state == State::committed, out);  // that is all who comes back needs
   }
   const auto at = open_.find(m.id);
-  if (at == open_.end() || at->second.phase != Open::Phase::asking) return;
+  if (at == open_.end() || !at->second.awaits(Open::Phase::asking, from)) return;
   at->second.states[from] = m;
   if (at->second.states.size() == at->second.nodes.size()) terminate(env, m.id, at->second, out);
 }
@@ -239,6 +256,18 @@ void ThreePhase::hear_self(Env& env, Out& out) {
   post_.deliver([&](const Message& message) {
     with_alternative(message, [&](const auto& m) { on(env, settings_.self, m, out); });
   });
+}
+
+std::optional<std::string> ThreePhase::check_invariants() const {
+  for (const auto& [id, open] : open_) {
+    if (open.phase == Open::Phase::voting && !open.tag)
+      return to_string(id) + " is put to the vote by another";
+    if (open.phase == Open::Phase::committed && (open.tag || id.coordinator != settings_.self))
+      return to_string(id) + " is remembered by another, or its client was not told";
+    if (open.heard.size() >= open.nodes.size() && !open.heard.empty())
+      return to_string(id) + " waits though all have answered";
+  }
+  return parts_.check_invariants();
 }
 
 std::string ThreePhase::describe() const {

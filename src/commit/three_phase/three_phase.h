@@ -6,6 +6,7 @@
 // not so, as under a partition, two halves may end one transaction in two ways.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -92,7 +93,7 @@ class ThreePhase {
 
   void start(Env& env, Out& out);
   void step(Env& env, const Input<Message, Request>& input, Out& out);
-  [[nodiscard]] std::optional<std::string> check_invariants() const { return std::nullopt; }
+  [[nodiscard]] std::optional<std::string> check_invariants() const;
   [[nodiscard]] std::string describe() const;
 
  private:
@@ -103,6 +104,9 @@ class ThreePhase {
     Instant since;                     // the phase's beginning
     std::set<NodeId> heard;            // who voted yes, acknowledged, or finished
     std::map<NodeId, StateReport> states;
+    [[nodiscard]] bool awaits(Phase in, NodeId node) const {
+      return phase == in && std::ranges::count(nodes, node) != 0;
+    }
   };
   struct Mine {  // what this node knows of a part beside the promise
     bool pre_committed = false;
@@ -110,6 +114,7 @@ class ThreePhase {
   };
 
   void begin(Env& env, const atomic_commit::Begin& begin, Out& out);
+  void remind(Env& env, Out& out);
   void pre_commit(Env& env, const TransactionId& id, Open& open, Out& out);
   void decide(Env& env, const TransactionId& id, Open& open, bool commit, Out& out);
   void take_over(Env& env, const TransactionId& id, const std::vector<NodeId>& nodes, Out& out);

@@ -29,7 +29,7 @@ TwoPhase::TwoPhase(atomic_commit::Settings settings, const Recovered& recovered)
   for (const auto& [key, value] : recovered.records) {
     if (!key.starts_with(decision_prefix)) continue;
     const auto decision = codec::decode<DecisionRecord>(value);
-    if (!decision) continue;
+    if (!decision || decision->nodes.empty()) continue;
     Open& open = open_[decision->id];
     open.committed = true;
     open.waiting.insert(decision->nodes.begin(), decision->nodes.end());
@@ -71,25 +71,32 @@ void TwoPhase::step(Env& env, const Input<Message, Request>& input, Out& out) {
 // ------------------------------------------------------------------------------------------- coordinator
 
 void TwoPhase::begin(Env& env, const atomic_commit::Begin& begin, Out& out) {
+  if (!commit::admits(begin, open_.size())) return out.emit(atomic_commit::Ended{begin.tag, false});
+  if (begin.parts.empty()) return out.emit(atomic_commit::Ended{begin.tag, true});
   const TransactionId id = numbers_.take();
   Open& open = open_[id];
   open.parts = begin.parts;
   open.tag = begin.tag;
   open.begun = env.now;
-  if (begin.parts.empty()) return commit(id, open, out);
+  ask_for_votes(id, open, out);
+}
+
+void TwoPhase::ask_for_votes(const TransactionId& id, const Open& open, Out& out) {
   const std::uint64_t settled = open_.lower_bound({settings_.self, id.life, 0})->first.number;
-  for (const auto& part : begin.parts)
-    post_.send(part.node, Prepare{id, part.work, settled}, out, numbers_.durable());
+  for (const auto& part : open.parts) {
+    if (!open.yes.contains(part.node))
+      post_.send(part.node, Prepare{id, part.work, settled}, out, numbers_.durable());
+  }
 }
 
 void TwoPhase::on(Env& /*env*/, NodeId from, const Vote& m, Out& out) {
   const auto at = open_.find(m.id);
   if (at == open_.end() || at->second.committed) return;
+  Open& open = at->second;
+  if (std::ranges::count(open.parts, from, &atomic_commit::Part::node) == 0) return;
   if (!m.yes) return abort(m.id, out);
-  at->second.yes.insert(from);
-  const auto& parts = at->second.parts;
-  if (std::ranges::all_of(parts, [&](const auto& part) { return at->second.yes.contains(part.node); }))
-    commit(m.id, at->second, out);
+  open.yes.insert(from);
+  if (open.yes.size() == open.parts.size()) commit(m.id, open, out);
 }
 
 // The decision is on the disk before anybody hears of it.
@@ -101,13 +108,14 @@ void TwoPhase::commit(const TransactionId& id, Open& open, Out& out) {
   open.durable = out.persist({PutRecord{decision_key(id), codec::encode(record)}});
   for (const NodeId node : record.nodes) post_.send(node, Decision{id, true}, out, open.durable);
   out.emit(atomic_commit::Ended{*open.tag, true}, open.durable);
-  if (open.waiting.empty()) forget(id, out);
 }
 
 // Presumed: nothing is written, and who does not hear of it asks, and is told so for want of a record.
+// Until this life is counted on the disk, the next one may use the same id.
 void TwoPhase::abort(const TransactionId& id, Out& out) {
   const auto at = open_.find(id);
-  for (const auto& part : at->second.parts) post_.send(part.node, Decision{id, false}, out);
+  for (const auto& part : at->second.parts)
+    post_.send(part.node, Decision{id, false}, out, numbers_.durable());
   out.emit(atomic_commit::Ended{*at->second.tag, false});
   open_.erase(at);
 }
@@ -161,6 +169,8 @@ void TwoPhase::tick(Env& env, Out& out) {
       for (const NodeId node : open.waiting) post_.send(node, Decision{id, true}, out, open.durable);
     } else if (env.now >= open.begun + patience) {
       late.push_back(id);
+    } else if (env.now >= open.begun + patience / 2) {
+      ask_for_votes(id, open, out);
     }
   }
   for (const TransactionId& id : late) abort(id, out);
@@ -183,6 +193,19 @@ void TwoPhase::hear_self(Env& env, Out& out) {
   post_.deliver([&](const Message& message) {
     with_alternative(message, [&](const auto& m) { on(env, settings_.self, m, out); });
   });
+}
+
+std::optional<std::string> TwoPhase::check_invariants() const {
+  for (const auto& [id, open] : open_) {
+    if (id.coordinator != settings_.self || id >= numbers_.next())
+      return to_string(id) + " was not numbered here";
+    if (!open.committed && id.life != numbers_.next().life)
+      return to_string(id) + " has outlived a crash without a decision";
+    if (open.committed != (open.yes.size() == open.parts.size()))
+      return to_string(id) + " is committed without every vote, or has them and is not";
+    if (open.committed == open.waiting.empty()) return to_string(id) + " waits for the wrong confirmations";
+  }
+  return parts_.check_invariants();
 }
 
 std::string TwoPhase::describe() const {

@@ -65,7 +65,7 @@ class TwoPhase {
 
   void start(Env& env, Out& out);
   void step(Env& env, const Input<Message, Request>& input, Out& out);
-  [[nodiscard]] std::optional<std::string> check_invariants() const { return std::nullopt; }
+  [[nodiscard]] std::optional<std::string> check_invariants() const;
   [[nodiscard]] std::string describe() const;
 
  private:
@@ -80,6 +80,7 @@ class TwoPhase {
   };
 
   void begin(Env& env, const atomic_commit::Begin& begin, Out& out);
+  void ask_for_votes(const TransactionId& id, const Open& open, Out& out);
   void commit(const TransactionId& id, Open& open, Out& out);
   void abort(const TransactionId& id, Out& out);
   void forget(const TransactionId& id, Out& out);
