@@ -2,10 +2,12 @@
 #include "shard/testing/bank.h"
 
 #include <cstdlib>
+#include <set>
 
 #include <gmock/gmock.h>
 
 #include "core/codec.h"
+#include "shard/testing/requests.h"
 
 namespace quorate::shard::testing {
 namespace {
@@ -106,6 +108,87 @@ TEST(PlantedBug, TheEndOfALeaseIsVoidAtOneOfItsShards) {
                          }
                        }}),
             "");
+}
+
+// A shard that a transaction holds passes for one that has closed its revision.
+Tamper overlooking_transactions(bool for_copy) {
+  const auto prepared = std::make_shared<std::set<Revision>>();
+  return {.command =
+              [prepared](ShardCommand& command) {
+                const auto* deliver = std::get_if<Deliver>(&command);
+                if (deliver != nullptr && !deliver->works.empty() &&
+                    std::holds_alternative<Prepare>(deliver->works[0].job))
+                  prepared->insert(deliver->works[0].turn.first);
+                if (const auto* conclude = std::get_if<Conclude>(&command))
+                  prepared->erase(conclude->turn.first);
+              },
+          .query =
+              [prepared, for_copy](Query& query) {
+                const auto* history = std::get_if<AskHistory>(&query.question);
+                if (history != nullptr && history->for_copy == for_copy && prepared->contains(query.need))
+                  query.need = 0;
+              }};
+}
+
+TEST(PlantedBug, APreparedTransactionHoldsNoWatcherBack) {
+  EXPECT_NE(found(overlooking_transactions(false)), "");
+}
+TEST(PlantedBug, ASplitLeavesAPreparedTransactionBehind) {
+  EXPECT_NE(found(overlooking_transactions(true)), "");
+}
+
+// The bank bears any delay, so this one has a judge of its own.
+TEST(PlantedBug, AnIdleShardHoldsAWatcherBack) {
+  const auto is_told_at_once = [](Tamper tamper) {
+    World world(1, 1, {}, std::move(tamper));
+    Node& node = *world.keyspaces[0]->nodes[0];
+    EXPECT_EQ(world.await(node.gateway->split({"m"})), "");
+    const Revision first = world.await(node.execute(command_of(etcd::Op::put, put_of("z", "v")))).revision;
+    const Revision last = world.await(node.execute(command_of(etcd::Op::put, put_of("a", "v")))).revision;
+    const etcd::WatchId id = node.watches().add({"a", std::string(1, '\0'), first}, nullptr);
+    return world.run_until([&] { return node.watches().poll(id, SIZE_MAX).revision >= last; }, 50ms);
+  };
+  EXPECT_TRUE(is_told_at_once({}));
+  EXPECT_FALSE(is_told_at_once({.query = [](Query& query) {
+    if (std::holds_alternative<AskHistory>(query.question) && !std::get<AskHistory>(query.question).for_copy)
+      query.need = query.at;
+  }}));
+}
+
+TEST(PlantedBug, TwoShardsWriteAtOneRevision) {
+  EXPECT_NE(found({.root_reply =
+                       [](RootReply& reply) {
+                         for (auto& turn : reply.turns) {
+                           if (turn && !reply.open && turn->first - 1 > turn->after) --turn->first;
+                         }
+                       }}),
+            "");
+}
+
+TEST(PlantedBug, ATransactionCommitsOnComparisonsOfBefore) {
+  EXPECT_NE(found({.vote =
+                       [](Reply& reply) {
+                         auto vote = codec::decode<Vote>(reply.body);
+                         if (!vote || vote->findings.size() != 1 || vote->findings[0] != finding::has_keys)
+                           return;
+                         vote->findings[0] = finding::holds | finding::has_keys;
+                         reply.body = codec::encode(*vote);
+                       }}),
+            "");
+}
+
+TEST(PlantedBug, AReadIsNotOrderedBehindTheLatestWrites) {
+  EXPECT_NE(
+      found({.query =
+                 [](Query& query) {
+                   if (std::holds_alternative<AskPortion>(query.question) && query.at > query.compacted + 4)
+                     query.at -= 4;
+                 }}),
+      "");
+}
+
+TEST(PlantedBug, AReadPassesATransactionThatAnotherKeyspaceHasCommitted) {
+  EXPECT_THAT(found({.reads_pass_holders = true}), ::testing::StartsWith("a cycle"));
 }
 
 TEST(PlantedBug, AWriteWithoutAnAnswerIsTriedAgainBlindly) { EXPECT_NE(found({.hides_doubt = true}), ""); }

@@ -13,18 +13,29 @@ using Written = Clerk::Written;
 
 constexpr Duration longest_across = 30s;
 
+// Permissions are those of keys. A transaction that names none could hold a keyspace without any.
+bool names_a_key(const etcdserverpb::TxnRequest& txn) {
+  const auto does = [](const etcdserverpb::RequestOp& op) {
+    return !op.has_request_txn() || names_a_key(op.request_txn());
+  };
+  return !txn.compare().empty() || std::ranges::any_of(txn.success(), does) ||
+         std::ranges::any_of(txn.failure(), does);
+}
+
+Result no_key() { return refusal("the transaction names no key here"); }
+
 }  // namespace
 
 Future<Written> Transactions::run(Writing write, const etcdserverpb::TxnRequest& request) {
   Held held(request, reach_);
   Written written = co_await prepare(held, write, std::string());
   if (!written || written->error != Error::none) co_return written;
-  Plan::Path path = held.plan.path(held.plan.succeeds(), held.facts);
-  if (path.error != Error::none) {
+  Branch branch = branch_of(held, held.plan.succeeds());
+  if (branch.error != Error::none) {
     abort(held.open);
-    co_return Result{path.error, held.facts.revision, {}};
+    co_return Result{branch.error, held.facts.revision, {}};
   }
-  written = co_await decide(held, std::move(path), std::vector<Foreign>(), write.deadline);
+  written = co_await decide(held, std::move(branch.decision), std::vector<Foreign>(), write.deadline);
   co_return written;
 }
 
@@ -81,10 +92,12 @@ Future<Written> Transactions::vote(Held& held, Instant deadline) {
   co_return held.party.commits() ? Written(Result()) : std::nullopt;
 }
 
-Decision Transactions::decision_of(const Held& held, const Plan::Path& path) {
-  Decision decision{.records = held.party.records(), .succeeded = path.succeeded};
+Transactions::Branch Transactions::branch_of(const Held& held, bool succeeded) {
+  Decision decision{.records = held.party.records(), .succeeded = succeeded};
+  if (held.own) return {succeeded ? held.own->on_success : held.own->on_failure, std::move(decision)};
+  const Plan::Path path = held.plan.path(succeeded, held.facts);
   for (const Plan::Piece& piece : held.plan.pieces()) decision.taken.push_back(Plan::taken(piece, path));
-  return decision;
+  return {path.error, std::move(decision)};
 }
 
 // Nobody has decided it, and nobody but its coordinator can. So the shards need not wait for the sequencer.
@@ -95,18 +108,20 @@ Future<Nothing> Transactions::abort(Open open) {
   co_return Nothing();
 }
 
-Future<Written> Transactions::decide(Held& held, Plan::Path path, std::vector<Foreign> followers,
+Future<Written> Transactions::decide(Held& held, Decision decision, std::vector<Foreign> followers,
                                      Instant deadline) {
-  RootCommand command = Decide{held.open.revision, decision_of(held, path), std::move(followers)};
+  const bool succeeded = decision.succeeded;
+  RootCommand command = Decide{held.open.revision, std::move(decision), std::move(followers)};
   auto decided = co_await reach_.tell(std::move(command), deadline);
   if (!decided) co_return no_sequencer();
-  Written written = co_await collect(held, *std::move(decided), path.succeeded, deadline);
+  Written written = co_await collect(held, *std::move(decided), succeeded, deadline);
   co_return written;
 }
 
 // A transaction that the sequencer does not know may be one that others have carried out and forgotten. Only
 // its shards can tell.
 Future<Written> Transactions::collect(Held& held, RootReply resolved, bool succeeded, Instant deadline) {
+  if (held.own) co_return collect_own(held, resolved, succeeded);
   const Open open = resolved.open.value_or(held.open);
   if (!open.decision && (resolved.open || !resolved.doubt)) {
     reach_.announce(open, reach_.host.now());
@@ -135,6 +150,78 @@ Future<Written> Transactions::collect(Held& held, RootReply resolved, bool succe
   co_return held.plan.answer(path, std::move(responses), held.facts.revision);
 }
 
+// ---- A keyspace without shards.
+
+// Who may not run the transaction must not hold the keys either. Only a fresh state refuses.
+Future<Result> Transactions::judge(Writing write) {
+  if (rights_.judge(write.who, write.command) == Error::none) co_return Result();
+  const Host::Answer fresh = co_await reach_.host.refresh();
+  co_return fresh ? Result{rights_.judge(write.who, write.command), reach_.root.revision(), {}}
+                  : no_sequencer();
+}
+
+// A node that has seen no place yet would pass a refusal for a holder on to its client. So the first place
+// holds nothing, and stays for a while.
+Future<Result> Transactions::admit(Who who, etcdserverpb::TxnRequest request) {
+  if (!names_a_key(request)) co_return no_key();
+  if (!reach_.root.untouched()) co_return Result();
+  Writing write{std::move(who), etcd::command(etcd::Op::txn, request.SerializeAsString())};
+  Result judged = co_await judge(std::move(write));
+  if (judged.error != Error::none) co_return judged;
+  const std::string objection = co_await reach_.host.permit_shards();
+  if (!objection.empty())
+    co_return refusal("a transaction across keyspaces needs what shards need, and " + objection);
+  const RootCommand command = Hold();
+  const auto placed = co_await reach_.tell(command, reach_.deadline());
+  if (!placed) co_return no_sequencer();
+  co_await reach_.host.after(reach_.settings.patience / 2);
+  if (placed->open) abort(*placed->open);
+  co_return Result();
+}
+
+Future<Written> Transactions::prepare_own(Held& held, const Writing& write, std::string secret) {
+  Result judged = co_await judge(write);
+  if (judged.error != Error::none) co_return judged;
+  held.party.begin(std::vector<Bytes>(1, write.command.slice(1)));
+  const RootCommand command = Hold{std::move(secret), held.party.message_to_share(0)};
+  const OwnKeys& keys = reach_.root.own_keys();
+  // If it is not the first at once, it asks again when it is.
+  for (int asked = 0; asked < 2 && !held.own; ++asked) {
+    const auto placed = co_await reach_.tell(command, write.deadline);
+    if (!placed) co_return no_sequencer();
+    if (!placed->open) break;
+    held.open = *placed->open;
+    const bool first = co_await line_.await_turn(held.open.revision, write.deadline);
+    if (!first) break;
+    held.own = keys.holder();
+  }
+  Written written;
+  if (held.own) held.party.hear_share(0, held.own->vote);
+  if (held.party.commits())
+    written = Result{rights_.judge(write.who, write.command), reach_.root.revision(), {}};
+  if (held.open.revision != 0 && (!written || written->error != Error::none)) co_await abort(held.open);
+  co_return written;
+}
+
+// The replica here has applied the command that `resolved` answers, and so the holder's end.
+Written Transactions::collect_own(const Held& held, const RootReply& resolved, bool succeeded) {
+  if (resolved.open && resolved.open->decision) {
+    succeeded = resolved.open->decision->succeeded;
+    reach_.announce(*resolved.open, reach_.deadline());
+  }
+  if (!held.own->ended)
+    return Result{
+        Error::unavailable, 0,
+        Bytes::literal("quorate: this node has missed the outcome; the write may have been carried out")};
+  if (!held.own->result) return std::nullopt;
+  Result result = *held.own->result;
+  etcdserverpb::TxnResponse response;
+  if (result.error != Error::none || !parse(result.body.view(), response)) return as_told(std::move(result));
+  response.set_succeeded(succeeded);
+  result.body = Bytes::adopt(response.SerializeAsString());
+  return result;
+}
+
 // ---- Across keyspaces.
 
 Future<std::optional<Or<Transactions::Holding>>> Transactions::hold(Writing write,
@@ -142,17 +229,20 @@ Future<std::optional<Or<Transactions::Holding>>> Transactions::hold(Writing writ
                                                                     std::string secret,
                                                                     std::optional<Foreign> leader) {
   auto held = std::make_unique<Held>(std::move(request), reach_);
-  if (held->plan.pieces().empty()) co_return std::unexpected(refusal("the transaction names no key here"));
-  const Written written = co_await prepare(*held, write, secret);
+  const bool sharded = reach_.root.sharded();
+  if (!names_a_key(held->request)) co_return std::unexpected(no_key());
+  Future<Written> preparing = sharded ? prepare(*held, write, secret) : prepare_own(*held, write, secret);
+  const Written written = co_await preparing;
   if (!written) co_return std::nullopt;
   if (written->error != Error::none) co_return std::unexpected(*written);
-  const Plan::Path success = held->plan.path(true, held->facts);
-  const Plan::Path failure = held->plan.path(false, held->facts);
-  const Holding holding{held->open.revision, held->plan.succeeds(), success.error, failure.error};
+  const Branch success = branch_of(*held, true);
+  const Branch failure = branch_of(*held, false);
+  const Holding holding{held->open.revision, sharded ? held->plan.succeeds() : held->own->compares_hold,
+                        success.error, failure.error};
   if (leader) {
     Bind bind{holding.revision, {*leader}};
-    if (success.error == Error::none) bind.pledge.on_success = decision_of(*held, success);
-    if (failure.error == Error::none) bind.pledge.on_failure = decision_of(*held, failure);
+    if (success.error == Error::none) bind.pledge.on_success = success.decision;
+    if (failure.error == Error::none) bind.pledge.on_failure = failure.decision;
     const auto bound = co_await reach_.tell(std::move(bind), write.deadline);
     if (!bound) co_return std::unexpected(no_sequencer());
     if (!bound->open) {  // it was aborted, or has followed a leader that was
@@ -180,16 +270,17 @@ Future<Written> Transactions::conclude(Conclusion conclusion) {
     written = co_await collect(*held, *std::move(resolved), conclusion.succeeded, deadline);
     co_return written;
   }
-  Plan::Path path = held->plan.path(conclusion.succeeded, held->facts);
-  if (!conclusion.commit || path.error != Error::none) {
+  Branch branch = branch_of(*held, conclusion.succeeded);
+  if (!conclusion.commit || branch.error != Error::none) {
     co_await abort(held->open);
     co_return std::nullopt;
   }
-  written = co_await decide(*held, std::move(path), std::move(conclusion.followers), deadline);
+  written = co_await decide(*held, std::move(branch.decision), std::move(conclusion.followers), deadline);
   co_return written;
 }
 
 void Transactions::tend() {
+  line_.stir();
   std::erase_if(across_,
                 [this](const auto& each) { return reach_.host.now() - each.second->since > longest_across; });
 }

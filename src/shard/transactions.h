@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "shard/clerk.h"
+#include "shard/line.h"
 #include "shard/party.h"
 #include "shard/plan.h"
 
@@ -28,6 +29,8 @@ class Transactions {
     Error on_success = Error::none;  // that would keep this branch from running
     Error on_failure = Error::none;
   };
+  // Before hold(). The first time, it finds out whether a keyspace without shards may take part.
+  Future<Result> admit(Who who, etcdserverpb::TxnRequest request);
   // Nothing: try again. `leader` is none in the first keyspace.
   Future<std::optional<Or<Holding>>> hold(Writing write, etcdserverpb::TxnRequest request, std::string secret,
                                           std::optional<Foreign> leader);
@@ -39,6 +42,7 @@ class Transactions {
   };
   Future<Clerk::Written> conclude(Conclusion conclusion);  // nothing: it is aborted
   void tend();                                             // forgets parts whose client is gone
+  [[nodiscard]] Line& line() { return line_; }
 
  private:
   struct Held {
@@ -51,21 +55,33 @@ class Transactions {
     Party party;
     Open open;
     Plan::Facts facts;
+    std::shared_ptr<const OwnKeys::Holder> own;  // where the keyspace has no shards
     bool follows = false;
     Instant since{};
+  };
+
+  struct Branch {
+    Error error = Error::none;  // that keeps it from running
+    Decision decision{};
   };
 
   // Error::none: all shards are held, and have voted. Nothing: try again.
   Future<Clerk::Written> prepare(Held& held, const Writing& write, std::string secret);
   Future<Clerk::Written> vote(Held& held, Instant deadline);
-  Future<Clerk::Written> decide(Held& held, Plan::Path path, std::vector<Foreign> followers,
+  Future<Clerk::Written> decide(Held& held, Decision decision, std::vector<Foreign> followers,
                                 Instant deadline);
   Future<Clerk::Written> collect(Held& held, RootReply resolved, bool succeeded, Instant deadline);
   Future<Nothing> abort(Open open);
-  [[nodiscard]] static Decision decision_of(const Held& held, const Plan::Path& path);
+  [[nodiscard]] static Branch branch_of(const Held& held, bool succeeded);
+
+  // The same, where the keyspace has no shards.
+  Future<Result> judge(Writing write);
+  Future<Clerk::Written> prepare_own(Held& held, const Writing& write, std::string secret);
+  [[nodiscard]] Clerk::Written collect_own(const Held& held, const RootReply& resolved, bool succeeded);
 
   Reach& reach_;
   Rights& rights_;
+  Line line_{reach_};
   std::map<std::string, std::unique_ptr<Held>> across_;  // by their secrets
 };
 

@@ -42,7 +42,10 @@ bool says_nothing_happened(const Answered& answer) {
 
 class Bank {
  public:
-  Bank(std::uint64_t seed, Tamper tamper) : world_(seed, 2, {}, std::move(tamper)), rng_(world_.rng) {}
+  Bank(std::uint64_t seed, Tamper tamper) : world_(seed, 2, {}, std::move(tamper)), rng_(world_.rng) {
+    if (seed % 4 == 0) shards_from_[0] = shards_from_[1] = world_.now + stormy_time / 2;
+    if (seed % 4 == 1) shards_from_[1] = Instant::max();
+  }
 
   Verdict run() {
     world_.lossy = true;
@@ -130,22 +133,24 @@ class Bank {
   }
 
   Future<Nothing> transfer(bool across) {
+    const std::uint32_t keyspace = !across && rng_.chance(0.25) ? 1 : 0;
     const auto from = static_cast<std::uint32_t>(rng_.below(accounts));
     const auto to = static_cast<std::uint32_t>(across ? 10 + rng_.below(accounts)
                                                       : (from + 1 + rng_.below(accounts - 1)) % accounts);
-    const auto source = co_await read_cell(from);
-    const auto target = co_await read_cell(to);
+    const auto source = co_await read_cell(10 * keyspace + from);
+    const auto target = co_await read_cell(10 * keyspace + to);
     if (!source || !target) co_return Nothing();
     const auto amount = static_cast<std::int64_t>(rng_.between(1, 99));
     Transaction done{++clock_};
     pb::TxnRequest txn;
     pb::TxnRequest abroad;
-    change(txn, done, from, *source, -amount);
-    change(across ? abroad : txn, done, to, *target, amount);
-    Future<Answered> running = across ? run_across(txn, abroad) : ask(0, command_of(etcd::Op::txn, txn));
+    change(txn, done, 10 * keyspace + from, *source, -amount);
+    change(across ? abroad : txn, done, 10 * keyspace + to, *target, amount);
+    Future<Answered> running =
+        across ? run_across(txn, abroad) : ask(keyspace, command_of(etcd::Op::txn, txn));
     const Answered answer = co_await running;
     const bool succeeded = is_good(answer) && response_in<pb::TxnResponse>(answer->body).succeeded();
-    if (succeeded && !across) answers_.back().events = 2;
+    if (succeeded && !across && keyspace == 0) answers_.back().events = 2;
     (across ? verdict_.across : verdict_.transfers) += succeeded ? 1 : 0;
     record(std::move(done), answer, succeeded);
     co_return Nothing();
@@ -156,20 +161,24 @@ class Bank {
     const Result aborted{Error::unavailable, 0, Bytes::literal("nothing was written")};
     const std::string secret = std::to_string(++stamp_);
     Node* leader = node(0);
-    if (leader == nullptr || !leader->root().sharded()) co_return aborted;
+    if (leader == nullptr) co_return aborted;
     const auto one = co_await world_.outlive(leader->gateway->hold(Who(), first, secret, std::nullopt));
     Node* follower = node(1);
-    if (!one || !*one || follower == nullptr || !follower->root().sharded() || rng_.chance(0.03))
-      co_return aborted;
+    if (!one || !*one || follower == nullptr || rng_.chance(0.03)) co_return aborted;
     const std::optional<Foreign> led_by = Foreign{1, (*one)->revision};
     const auto two = co_await world_.outlive(follower->gateway->hold(Who(), second, secret, led_by));
     if (!two || !*two || !leader->gateway || rng_.chance(0.03)) co_return aborted;
     const Transactions::Conclusion conclusion{
         secret, true, (*one)->compares_hold && (*two)->compares_hold, {{2, (*two)->revision}}};
     const auto decided = co_await world_.outlive(leader->gateway->transactions().conclude(conclusion));
-    if (follower->gateway && rng_.chance(0.9))
-      co_await world_.outlive(follower->gateway->transactions().conclude(conclusion));
-    co_return decided ? Answered(decided->value_or(aborted)) : std::nullopt;
+    const Answered answer = decided ? Answered(decided->value_or(aborted)) : std::nullopt;
+    if (!follower->gateway || rng_.chance(0.1)) co_return answer;
+    // The second keyspace knows the outcome too.
+    const auto followed = co_await world_.outlive(follower->gateway->transactions().conclude(conclusion));
+    if (!followed || (*followed && !is_good(*followed))) co_return answer;
+    if (is_good(answer) && !*followed) world_.fail("one keyspace commits, and the other aborts");
+    co_return is_good(answer) || says_nothing_happened(answer) ? answer
+                                                               : Answered(followed->value_or(aborted));
   }
 
   Future<Nothing> write_blindly() {
@@ -254,6 +263,7 @@ class Bank {
       if (kind < 9) co_await transfer(kind < 3);
       if (kind >= 9 && kind < 13) co_await write_blindly();
       if (kind >= 13 && kind < 16) co_await read_all(0);
+      if (kind >= 14 && kind < 16) co_await read_all(1);
       if (kind >= 16 && kind < 19) co_await take_the_seat();
       if (kind == 19) co_await lease_keys();
       co_await world_.sleep(rng_.between(0ms, 20ms));
@@ -274,6 +284,7 @@ class Bank {
         co_await ask(keyspace, compaction_of(at->root().revision() - static_cast<Revision>(rng_.below(30))));
         continue;
       }
+      if (world_.now < shards_from_[keyspace]) continue;
       const std::vector<std::string> cuts{places[rng_.below(10)], places[rng_.below(10)],
                                           places[rng_.below(10)]};
       Future<std::string> changing =
@@ -391,6 +402,7 @@ class Bank {
 
   World world_;
   Rng& rng_;
+  Instant shards_from_[2] = {};
   std::vector<Transaction> history_;
   std::vector<Stamped> answers_;
   std::vector<Watched> watchers_{2};

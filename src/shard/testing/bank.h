@@ -1,5 +1,6 @@
-// A bank on two keyspaces, which are sharded in place, split and merged while their nodes crash. Beside the
-// transfers run blind writes, a seat that only one may have, leases, compactions and watchers.
+// A bank on two keyspaces, which are sharded in place, split and merged while their nodes crash. With some
+// seeds they get their shards late, or the second one never does. Beside the transfers run blind writes, a
+// seat that only one may have, leases, compactions and watchers.
 #pragma once
 
 #include <cstdint>
