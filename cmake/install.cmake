@@ -55,7 +55,7 @@ endforeach()
 quorate_export(quorateClientTargets quorate_signing_client)
 
 # Its headers, and those that they include.
-set(pending proxy/client/client.h proxy/client/contest.h proxy/client/snapshot.h proxy/client/watch.h)
+set(pending client/across.h proxy/client/client.h proxy/client/contest.h proxy/client/snapshot.h proxy/client/watch.h)
 set(headers "")
 while(pending)
   list(POP_FRONT pending header)

@@ -108,6 +108,8 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
   }
   [[nodiscard]] replica::ReadLevel usual_level() const override { return config_.reads; }
   void read_at(const replica::ReadLevel& level, replica::ReadDone done) override {
+    using enum replica::ReadLevel::Kind;
+    if (level.kind == linearizable || level.kind == lease) done = sharding_->behind_holder(std::move(done));
     server::read_at(keyspace_, level, [this] { return model().revision(); }, std::move(done));
   }
 

@@ -40,6 +40,7 @@ Result too_busy() {
 void Gateway::changed() {
   if (reach_.root.sharded()) watches().changed();
   keeper_.changed();
+  transactions_.line().stir();
 }
 
 void Gateway::tend() {
@@ -56,6 +57,10 @@ Watches& Gateway::watches() {
 // ---- Commands.
 
 Future<Result> Gateway::execute(Bytes command) {
+  if (!reach_.root.sharded()) {  // a transaction across keyspaces holds the keys
+    Result written = co_await transactions_.line().write(command);
+    if (written.error != Error::sharded) co_return written;
+  }
   std::string_view rest = command.view();
   etcd::Caller caller;
   if (!take_caller(rest, caller) || rest.empty()) co_return Result{Error::malformed, 0, {}};

@@ -16,9 +16,12 @@ class Gateway {
   Gateway(Host& host, Settings settings) : reach_(host, std::move(settings)) {}
 
   // For the host. None of these may be called from within a replica.
-  void changed();                   // the sequencer
-  void tend();                      // a few times a second
-  void close() { clerk_.close(); }  // when the host has dropped its promises
+  void changed();  // the sequencer
+  void tend();     // a few times a second
+  void close() {   // when the host has dropped its promises
+    clerk_.close();
+    transactions_.line().close();
+  }
 
   // Once the keyspace is sharded.
   Future<Result> execute(Bytes command);  // any of etcd's model

@@ -331,9 +331,14 @@ struct StepReshape {
   ShardId number = 0;
   Step step = Step::switch_over;
 };
-struct Purge {};  // some of the keys that went to shards
-using RootCommand =
-    std::variant<Take, Decide, Bind, Resolve, Follow, Forget, Delivered, BeginReshape, StepReshape, Purge>;
+struct Purge {};         // some of the keys that went to shards
+struct Hold {            // a place in the line of a keyspace without shards (own_keys.h)
+  std::string secret{};  // a place that has it is used again
+  Bytes message{};       // of the commit protocol: the place holds the keys, if it is the first
+};
+BOOST_DESCRIBE_STRUCT(Hold, (), (secret, message))
+using RootCommand = std::variant<Take, Decide, Bind, Resolve, Follow, Forget, Delivered, BeginReshape,
+                                 StepReshape, Purge, Hold>;
 struct RootReply {
   std::vector<std::optional<Turn>> turns{};  // for each Want; none: there is no such shard any more
   std::optional<Open> open{};

@@ -47,6 +47,7 @@ void Sequencer::open(const storage::Reader& rows, etcd::State& state) {
   etcd::for_each_extension_row(rows, "head", [this](std::string_view, const Bytes& value) {
     head_ = codec::decode<Head>(value).value_or(Head());
   });
+  own_.open(rows, state);
   if (untouched()) return;
   etcd::for_each_extension_row(rows, "shard/", [this](std::string_view, const Bytes& value) {
     const Shard shard = codec::decode<Shard>(value).value_or(Shard());
@@ -197,6 +198,11 @@ void Sequencer::drop_transaction(Revision revision) {
   if (open_.erase(revision) != 0) set(open_row(revision), {});
 }
 
+void Sequencer::on(const Hold& hold, RootReply& reply) {
+  if (!sharded()) reply.open = own_.enter(hold, *txn_);
+  if (reply.open) store(open_[reply.open->revision] = *reply.open);
+}
+
 void Sequencer::on(const Decide& decide, RootReply& reply) {
   const auto at = open_.find(decide.revision);
   if (at == open_.end()) return;
@@ -283,6 +289,7 @@ void Sequencer::on(const StepReshape& step, RootReply&) {
   Reshape& reshape = *head_.reshape;
   if ((reshape.switched != 0) != (step.step == Step::finish)) return;
   if (step.step == Step::switch_over) {
+    if (own_.held()) return;  // the reshaper comes again
     switch_over(reshape);
   } else {
     if (step.step == Step::finish) finish(reshape);

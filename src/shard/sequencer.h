@@ -10,6 +10,7 @@
 
 #include "models/etcd/extension.h"
 #include "shard/messages.h"
+#include "shard/own_keys.h"
 
 namespace quorate::shard {
 
@@ -18,13 +19,20 @@ inline constexpr std::size_t most_shards = 4096;
 
 class Sequencer final : public etcd::Extension {
  public:
+  explicit Sequencer(atomic_commit::Factory commit) : own_(std::move(commit), open_) {}
+  [[nodiscard]] const OwnKeys& own_keys() const { return own_; }
+  [[nodiscard]] bool holds_keys() const override { return own_.held(); }
+  [[nodiscard]] bool has_work() const override { return own_.has_work(); }
+  models::Stepwise<bool> work(const etcd::Keys& keys) override { return own_.work(keys, *txn_); }
+
   void open(const storage::Reader& rows, etcd::State& state) override;
   Bytes execute(const Bytes& command, storage::Transaction& txn) override;
   void end_lease(LeaseId lease, storage::Transaction& txn) override;
   void committed() override {
+    own_.committed();
     if (observer_ && !untouched()) observer_();
   }
-  [[nodiscard]] bool untouched() const override { return head_.next == 1; }
+  [[nodiscard]] bool untouched() const override { return head_.next == 1 && own_.untouched(); }
   [[nodiscard]] bool sharded() const override { return head_.since != 0; }
   [[nodiscard]] bool keeps_history() const override { return sharded() || head_.reshape; }
 
@@ -63,6 +71,7 @@ class Sequencer final : public etcd::Extension {
 
  private:
   void on(const Take& take, RootReply& reply);
+  void on(const Hold& hold, RootReply& reply);
   void on(const Decide& decide, RootReply& reply);
   void on(const Bind& bind, RootReply& reply);
   void on(const Resolve& resolve, RootReply& reply);
@@ -91,6 +100,7 @@ class Sequencer final : public etcd::Extension {
   std::map<ShardId, Shard> shards_;
   std::map<std::string, ShardId, std::less<>> by_begin_;  // of those that serve
   std::map<Revision, Open> open_;
+  OwnKeys own_;
   std::map<ShardId, Endings> endings_;
 };
 BOOST_DESCRIBE_STRUCT(Sequencer::Head, (), (next, since, switches, reshape, purging))

@@ -196,8 +196,6 @@ def test_a_transaction_across_keyspaces_under_the_permissions_of_each() -> None:
         pool.do('put', 'order', 'new', endpoints=at['eu'])
         move = '@eu value("order") = "new"\r\n\r\n@eu del order\r\n@us put order moved\r\n\r\n@us get order\r\n\r\n'
         here = f'--endpoints=127.0.0.2:{pool.port}'
-        assert 'run `quorate shard begin`' in txn(move, here).stderr
-        pool.do('shard', 'begin', endpoints=at['eu'])
         pool.do('shard', 'split', 'm', endpoints=at['us'])
         for words in (('user', 'add', 'root:secret'), ('user', 'grant-role', 'root', 'root'), ('user', 'add', 'ann:secret'), ('auth', 'enable')):
             pool.do(*words, endpoints=at['us'])

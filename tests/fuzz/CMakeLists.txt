@@ -16,7 +16,7 @@ target_link_libraries(tls_authority PUBLIC quorate_tls)
 list(TRANSFORM targets PREPEND targets/ OUTPUT_VARIABLE sources)
 list(TRANSFORM sources APPEND .cc)
 # Targets that know a protocol's messages stand beside the protocols.
-file(GLOB of_protocols CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/replog/testing/fuzz/*.cc)
+file(GLOB of_protocols CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/*/testing/fuzz/*.cc)
 list(APPEND sources ${of_protocols})
 
 if(QUORATE_FUZZ)

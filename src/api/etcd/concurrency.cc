@@ -3,6 +3,7 @@
 #include <boost/asio/post.hpp>
 
 #include "api/etcd/contender.h"
+#include "api/etcd/levels.h"
 #include "api/proto/election.pb.h"
 #include "api/proto/lock.pb.h"
 
@@ -202,7 +203,7 @@ void ConcurrencyService::resign(CallPtr call, const Message& message) {
 void ConcurrencyService::leader(CallPtr call, const Message& message) {
   election_pb::LeaderRequest request;
   if (!parse(*call, message, request)) return;
-  core_.linearizable(std::move(call), [this, prefix = prefix_of(request.name())](const CallPtr& ready) {
+  linearizable_keys(core_, std::move(call), [this, prefix = prefix_of(request.name())](const CallPtr& ready) {
     if (auto why = core_.callers.objection(*ready, all_of(prefix)))
       return ready->finish(as_of_library(std::move(*why)));
     first_created(core_, ready, prefix, [this, ready](const mvccpb::KeyValue* first, std::int64_t revision) {

@@ -42,7 +42,8 @@ Status status_of(models::etcd::Error error) {
       return {Code::permission_denied,
               "quorate: only listed client keys may write: see 'quorate proxy --help'"};
     case Error::sharded:
-      return {Code::unavailable, "quorate: the keys of this keyspace are in shards now; nothing was written"};
+      return {Code::unavailable,
+              "quorate: the keys are in shards now, or a transaction holds them; nothing was written"};
     case Error::unavailable:
     case Error::refused: break;
   }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "api/etcd/levels.h"
+
 namespace quorate::api::etcd {
 
 namespace pb = etcdserverpb;
@@ -150,8 +152,10 @@ void LeaseService::time_to_live(CallPtr call, const Message& message) {
       return add_sharded_keys(core_, ready, request->id(), std::move(result));
     core_.answer(*ready, std::move(result));
   };
-  request->keys() ? core_.linearizable_with_room(std::move(call), read)
-                  : core_.linearizable(std::move(call), read);
+  if (!request->keys()) return core_.linearizable(std::move(call), read);
+  linearizable_keys(core_, std::move(call), [this, read](const CallPtr& ready) {
+    core_.when_room(ready, [this, ready, read](bool) { core_.settled(ready, read); });
+  });
 }
 
 }  // namespace quorate::api::etcd

@@ -16,6 +16,19 @@ namespace quorate::api::etcd {
   return named.empty() ? call.header("grpc-metadata-quorate-read") : named;
 }
 
+// Core::linearizable() for a read of keys, which also waits for a transaction across keyspaces that holds
+// them.
+template <class F>
+void linearizable_keys(Core& core, CallPtr call, F read) {
+  core.backend().read_at({}, [&core, call = std::move(call),
+                              read = std::move(read)](const replica::Outcome<Index>& outcome) mutable {
+    if (!outcome) return core.read_failed(*call, outcome.error());
+    if (!call->open()) return;
+    Status refused = core.callers.admit(*call);
+    refused.ok() ? read(call) : call->finish(std::move(refused));
+  });
+}
+
 // Runs `read` once the state is fresh enough, or answers with what is in the way.
 template <class F>
 void at_its_level(Core& core, CallPtr call, F read) {
@@ -26,7 +39,7 @@ void at_its_level(Core& core, CallPtr call, F read) {
     level = *parsed;
   }
   if (level.kind == replica::ReadLevel::Kind::linearizable)
-    return core.linearizable(std::move(call), std::move(read));
+    return linearizable_keys(core, std::move(call), std::move(read));
   if (level.kind == replica::ReadLevel::Kind::local) return read(call);
   core.backend().read_at(
       level, [&core, call, read = std::move(read)](const replica::Outcome<Index>& outcome) mutable {

@@ -64,7 +64,7 @@ blank line, the operations if not, a blank line.
 
 Quote a whole word if it has spaces: '...' is literal, "..." has escapes such as \n and \".
 
-With @KEYSPACE in front of each line, it is one transaction across sharded keyspaces of a pool.
+With @KEYSPACE in front of each line, it is one transaction across keyspaces of a pool.
 
 EXAMPLES
   printf 'create("seat") = "0"\n\nput seat ada\n\nget seat\n\n' | quorate txn

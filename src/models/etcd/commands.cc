@@ -31,7 +31,8 @@ void append_lease(std::string& body, std::int64_t id, std::int64_t ttl) {
 
 // Those whose work is not bounded by their size.
 bool Implementation::may_take_long(Op op) {
-  return op == Op::delete_range || op == Op::txn || op == Op::lease_revoke || op == Op::tick;
+  return op == Op::delete_range || op == Op::txn || op == Op::lease_revoke || op == Op::tick ||
+         op == Op::extension;
 }
 
 Error Implementation::execute(std::string_view command, storage::Transaction& txn) {
@@ -54,6 +55,14 @@ Stepwise<Error> Implementation::execute_in_steps(Op op, std::string_view request
   if (op == Op::tick) {
     const Error error = co_await tick(request, txn, pace);
     co_return error;
+  }
+  if (op == Op::extension && extension_ && extension_->has_work()) {
+    Writer writer(state_, txn, sink(), scratch_, census_.get());
+    const Keys keys{
+        {txn, state_.revision, state_.compacted, nullptr, true, census_.get()}, leases_, writer, pace};
+    co_await extension_->work(keys);
+    finish(writer);
+    co_return Error::none;
   }
   if (const Error refused = refused_by_alarm(op); refused != Error::none) co_return refused;
   pace.spend(Pace::of_a_command);
@@ -223,7 +232,7 @@ Stepwise<Error> Implementation::tick(std::string_view request, storage::Transact
     pace.spend(Pace::of_a_command);
     co_await Pause(pace);
   }
-  const auto due = leases_.expired(state_.log_time, expiries_per_tick);
+  const auto due = leases_.expired(state_.log_time, held() ? 0 : expiries_per_tick);
   for (const std::int64_t id : due) {
     Writer writer(state_, txn, sink(), scratch_, census_.get());
     LeaseEnd end(id, writer);

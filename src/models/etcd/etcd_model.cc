@@ -63,8 +63,10 @@ std::optional<Bytes> Implementation::begin(const Bytes& command, storage::Transa
   if (op == Op::extension && extension_ && !batch_ && !agreed_time_ && !signers_.restricted()) {
     pace.spend(Pace::of_a_command);
     body_ = extension_->execute(command.slice(command.size() - all.size() + 1), txn).str();
-    return result(Error::none);
+    if (!extension_->has_work()) return result(Error::none);
   }
+  if (held() && ((op >= Op::put && op <= Op::compact) || op == Op::lease_revoke || op == Op::signed_batch))
+    return result(Error::sharded);
   if (sharded() && (op == Op::put || op == Op::delete_range || op == Op::txn || op == Op::signed_batch))
     return result(Error::sharded);
   if (op == Op::signed_batch) return begin_batch(command.slice(command.size() - all.size() + 1), pace);

@@ -7,10 +7,21 @@
 
 #include "core/bytes.h"
 #include "models/etcd/store.h"
+#include "models/etcd/write.h"
 
 namespace quorate::models::etcd {
 
 inline constexpr const char* shards_ability = "shards";
+
+struct Keys {  // of the group itself, for the command at hand
+  View view;   // without an effort
+  const Leases& leases;
+  Writer& writer;
+  Pace& pace;
+};
+// The error with which execute() would refuse the transaction before it writes. `before` has an effort.
+Stepwise<Error> objection(const etcdserverpb::TxnRequest& request, const View& before, const Leases& leases,
+                          Pace& pace);
 
 class Extension {
  public:
@@ -28,6 +39,11 @@ class Extension {
   [[nodiscard]] virtual bool untouched() const = 0;      // it has no row
   [[nodiscard]] virtual bool sharded() const = 0;        // keys are neither read nor written here
   [[nodiscard]] virtual bool keeps_history() const = 0;  // a compaction must remove no row
+
+  // While a transaction across keyspaces holds the keys, only work() changes them.
+  [[nodiscard]] virtual bool holds_keys() const = 0;
+  [[nodiscard]] virtual bool has_work() const = 0;  // after execute(): the command goes on with work()
+  virtual Stepwise<bool> work(const Keys& keys) = 0;
 };
 
 // Sets a row that is part of the digest. An empty value erases it.

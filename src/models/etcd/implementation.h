@@ -100,6 +100,7 @@ class Implementation final : public EtcdModel {
 
  private:
   [[nodiscard]] bool sharded() const { return extension_ && extension_->sharded(); }
+  [[nodiscard]] bool held() const { return extension_ && extension_->holds_keys(); }
 
   // queries.cc
   [[nodiscard]] View view(Effort* effort = nullptr) const {

@@ -73,7 +73,7 @@ std::optional<Bytes> Implementation::begin_signed(const Bytes& command) {
 
 Error Implementation::execute_signed_only(Op op, const Bytes& request) {
   // Shards know no list of writers.
-  if (op == Op::set_writers && extension_ && extension_->keeps_history()) return Error::sharded;
+  if (op == Op::set_writers && extension_ && !extension_->untouched()) return Error::sharded;
   if (op == Op::lease_time_to_live) {
     etcdserverpb::LeaseTimeToLiveRequest parsed;
     if (!parsed.ParseFromString(request.str())) return Error::malformed;

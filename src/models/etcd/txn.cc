@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "models/etcd/cover.h"
+#include "models/etcd/extension.h"
 #include "models/etcd/wire.h"
 #include "models/etcd/write.h"
 
@@ -336,6 +337,13 @@ Stepwise<Error> execute(const TxnRequest& request, const View& before, const Lea
   const Error error = co_await execution.run(request, body);
   if (error != Error::none) co_return error;
   co_return execution.unanswerable() ? Error::too_large : Error::none;
+}
+
+Stepwise<Error> objection(const TxnRequest& request, const View& before, const Leases& leases, Pace& pace) {
+  Path path;
+  co_await decide(request, before, pace, path);
+  if (before.effort->spent()) co_return Error::too_large;
+  co_return Execution(before, leases, nullptr, pace, std::move(path)).check(request);
 }
 
 Error read(const TxnRequest& request, const View& view, std::string& body) {

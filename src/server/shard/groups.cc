@@ -175,7 +175,8 @@ std::expected<runtime::KeyspaceConfig, std::string> shard_seat_config(cluster::S
 }
 
 std::unique_ptr<models::Model> make_shardable_etcd(std::size_t most_answer_bytes) {
-  return models::etcd::EtcdModel::create(most_answer_bytes, std::make_unique<shard::Sequencer>());
+  return models::etcd::EtcdModel::create(most_answer_bytes,
+                                         std::make_unique<shard::Sequencer>(registry::for_shards()));
 }
 
 }  // namespace quorate::server

@@ -59,6 +59,7 @@ class RealSharding final : public Sharding {
  public:
   explicit RealSharding(const Served& served)
       : keyspace_(served.keyspace),
+        cluster_(served.node.cluster()),
         settings_(gateway_settings(served.config)),
         host_(served, settings_.patience),
         root_(static_cast<shard::Sequencer&>(*host_.model().extension())) {}
@@ -87,19 +88,30 @@ class RealSharding final : public Sharding {
 
   // A write may reach the log just behind the switch to shards.
   void propose(Bytes command, replica::Done done) override {
-    if (active() && is_for_gateway(command)) {
-      return answer(
-          [&] { return gateway().execute(std::move(command)); },
-          [done = std::move(done)](const EtcdResult& result) mutable { done(codec::encode(result)); });
-    }
+    if (active() && is_for_gateway(command)) return execute(std::move(command), std::move(done));
     if (active()) return keyspace_.propose(std::move(command), std::move(done));
     keyspace_.propose(command,
                       [this, command, done = std::move(done)](replica::Outcome<Bytes> outcome) mutable {
                         const auto result = codec::decode<EtcdResult>(outcome.value_or(Bytes()));
-                        result && result->error == EtcdError::sharded&& is_for_gateway(command)
-                            ? propose(std::move(command), std::move(done))
-                            : done(std::move(outcome));
+                        if (!result || result->error != EtcdError::sharded) return done(std::move(outcome));
+                        execute(std::move(command), std::move(done));
                       });
+  }
+  void execute(Bytes command, replica::Done done) {
+    answer([&] { return gateway().execute(std::move(command)); },
+           [done = std::move(done)](const EtcdResult& result) mutable { done(codec::encode(result)); });
+  }
+
+  [[nodiscard]] replica::ReadDone behind_holder(replica::ReadDone done) override {
+    return [this, done = std::move(done)](replica::Outcome<Index> fresh) mutable {
+      if (!fresh || root_.untouched() || active()) return done(fresh);
+      Owed<bool> owed(
+          [fresh, done = std::move(done)](bool free) mutable {
+            free ? done(fresh) : done(std::unexpected(replica::Failure::timed_out));
+          },
+          false);
+      if (!host_.closed()) shard::then(gateway().transactions().line().await_readable(), std::move(owed));
+    };
   }
 
   [[nodiscard]] models::etcd::Statistics statistics() override {
@@ -231,11 +243,7 @@ class RealSharding final : public Sharding {
   // The keyspaces by their serials, which a new keyspace of the same name does not have.
   shard::Future<shard::Or<std::vector<shard::Foreign>>> foreign(std::vector<quoratepb::ShardHeld> parts) {
     std::vector<shard::Foreign> found;
-    if (!active()) {
-      co_return std::unexpected(shard::refusal(
-          "keyspace " + keyspace_.name() +
-          " has no shards, which a transaction across keyspaces needs: run `quorate shard begin` at it"));
-    }
+    if (root_.untouched()) co_return std::unexpected(shard::refusal("this keyspace holds no transaction"));
     if (parts.empty()) co_return found;
     std::vector<std::string> names;
     for (const auto& part : parts) names.push_back(part.keyspace());
@@ -257,6 +265,8 @@ class RealSharding final : public Sharding {
       co_return shard::refusal("the secret of a transaction has 16 to 64 bytes");
     if (request.has_first() && request.first().keyspace() >= keyspace_.name())
       co_return shard::refusal("keyspaces are held in the order of their names");
+    const EtcdResult admitted = co_await gateway().transactions().admit(who, request.txn());
+    if (admitted.error != EtcdError::none) co_return admitted;
     std::vector<quoratepb::ShardHeld> parts;
     if (request.has_first()) parts.push_back(request.first());
     const auto first = co_await foreign(std::move(parts));
@@ -265,6 +275,8 @@ class RealSharding final : public Sharding {
     const auto holding = co_await gateway().hold(who, request.txn(), request.secret(), leader);
     if (!holding) co_return holding.error();
     quoratepb::ShardHoldResponse response;
+    response.set_keyspace(keyspace_.name());
+    response.set_cluster(cluster_.value);
     response.set_revision(holding->revision);
     response.set_compares_hold(holding->compares_hold);
     response.set_success_refusal(api::etcd::status_of(holding->on_success).message);
@@ -290,6 +302,7 @@ class RealSharding final : public Sharding {
   }
 
   runtime::Keyspace& keyspace_;
+  const ClusterId cluster_;
   const shard::Settings settings_;
   GatewayHost host_;
   shard::Sequencer& root_;

@@ -16,6 +16,8 @@ class Sharding : public api::etcd::Shards {
   virtual void start() = 0;
   virtual void stop() = 0;  // every request that is open ends
   virtual void propose(Bytes command, replica::Done done) = 0;
+  // For a read's barrier: `done` is called when no transaction across keyspaces that came before holds keys.
+  [[nodiscard]] virtual replica::ReadDone behind_holder(replica::ReadDone done) = 0;
   [[nodiscard]] virtual models::etcd::Statistics statistics() = 0;  // of the whole keyspace
   [[nodiscard]] virtual std::vector<std::pair<std::uint64_t, std::string>> first_keys()
       const = 0;                                     // by shard

@@ -217,8 +217,15 @@ Future<Result> Node::execute(Bytes command) {
   co_return result;
 }
 
-Future<Result> Node::read(etcdserverpb::TxnRequest txn) {
+Future<bool> Node::barrier() {
   const Answer fresh = co_await refresh();
+  if (!fresh || world_.tamper.reads_pass_holders) co_return fresh.has_value();
+  const bool free = co_await gateway->transactions().line().await_readable();
+  co_return free;
+}
+
+Future<Result> Node::read(etcdserverpb::TxnRequest txn) {
+  const bool fresh = co_await barrier();
   if (!fresh) co_return no_sequencer();
   if (!root().sharded()) co_return model().read_txn(txn);
   Result result = co_await gateway->reads().txn(txn);
@@ -226,7 +233,7 @@ Future<Result> Node::read(etcdserverpb::TxnRequest txn) {
 }
 
 Future<Result> Node::read(etcdserverpb::RangeRequest range) {
-  const Answer fresh = co_await refresh();
+  const bool fresh = co_await barrier();
   if (!fresh) co_return no_sequencer();
   if (!root().sharded()) co_return model().range(range);
   Result result = co_await gateway->reads().range(range);
@@ -239,8 +246,9 @@ World::World(std::uint64_t seed, std::size_t count, Policy policy, Tamper its_ta
     : rng(seed), settings{registry::for_shards(), 200ms, 1500ms, policy}, tamper(std::move(its_tamper)) {
   for (std::size_t k = 0; k < count; ++k) {
     Keyspace& keyspace = *keyspaces.emplace_back(std::make_unique<Keyspace>());
-    keyspace.root = std::make_unique<Group>(
-        *this, [] { return etcd::EtcdModel::create(64U << 20U, std::make_unique<Sequencer>()); });
+    keyspace.root = std::make_unique<Group>(*this, [] {
+      return etcd::EtcdModel::create(64U << 20U, std::make_unique<Sequencer>(registry::for_shards()));
+    });
     for (std::size_t i = 0; i < Group::replicas; ++i)
       keyspace.nodes.emplace_back(std::make_unique<Node>(*this, keyspace, i))->start();
   }

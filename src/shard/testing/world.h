@@ -22,6 +22,7 @@ struct Tamper {
   std::function<void(Reply&)> vote{};
   std::function<void(RootReply&)> root_reply{};
   bool hides_doubt = false;  // a command without an answer is said not to have happened
+  bool reads_pass_holders = false;
 };
 
 class World;
@@ -107,6 +108,7 @@ class Node final : public Host {
   Future<Answer> call(Group* group, std::size_t replica, Way way, Bytes request,
                       std::function<void(Bytes&)> tamper);
   void answer(std::uint64_t id, Duration in, Answer answer);
+  Future<bool> barrier();
   void tend(std::uint64_t its_life);
 
   World& world_;
