@@ -1,5 +1,6 @@
 #include "node/keyspace.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -8,6 +9,7 @@
 #include "core/id_text.h"
 #include "node/node.h"
 #include "node/probe.h"
+#include "replica/far/chart.h"
 
 namespace quorate::node {
 namespace {
@@ -20,6 +22,15 @@ bool repeats_configuration(const PutRecord& record, const KeyspaceConfig& config
 std::unique_ptr<models::Model> model_of(const KeyspaceConfig& config) {
   auto model = config.model();
   return config.replica.far.witness ? replica::make_hollow_model(model->abilities()) : std::move(model);
+}
+
+// How long a frame may be on its way that a member sent before it heard of anything.
+Duration farthest_trip(const replica::Chart& chart, NodeId self) {
+  Duration farthest{};
+  if (const auto* own = chart.find(self)) {
+    for (const auto& distance : own->station.distances) farthest = std::max(farthest, distance.typical);
+  }
+  return farthest * 5 / 4;
 }
 
 }  // namespace
@@ -133,7 +144,10 @@ void Keyspace::receive(NodeId from, const Bytes& frame) {
       if (Keyspace* still = node.find(id)) still->receive(from, frame);
     });
   }
-  if (asleep() && leader() == self() && nap_->slept() > settings().election_timeout / 3) wake();
+  if (asleep() && leader() == self()) {
+    const Duration late = nap_->slept() - settings().election_timeout / 3;
+    if (late > Duration() && late > farthest_trip(replica_->chart(lane_.io().env().now), self())) wake();
+  }
   if (probe_ && probe_->records) probe_->received(from, frame);
   enter([this, from, frame](Env& env) { replica_->receive(env, from, frame); });
 }

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "node/recovery.h"
+#include "replica/far/witness_mark.h"
 #include "replica/replica.h"
 
 namespace quorate::node {
@@ -59,6 +60,7 @@ std::expected<std::vector<Write>, std::string> beginning(const Config& config, S
           ? replica::Replica::rejoin(*store.home(*keyspace), self, records, protocols, configured)
           : replica::Replica::rejoin_without_state(self, records, gone->second, protocols, configured);
   if (!writes && keyspace->expendable) return closed;
+  if (writes && keyspace->replica.far.witness) replica::mark_as_a_witness(*writes);
   return of_keyspace(*keyspace, std::move(writes));
 }
 

@@ -448,7 +448,10 @@ void Replica::transfer(Env& env, NodeId to, Done done) {
 }
 
 void Replica::checkpoint(Env& env) {
-  if (!common_.halted) byzantine() ? guard_.cut_log_soon(env) : flushes_.checkpoint();
+  if (common_.halted) return;
+  if (byzantine()) return guard_.cut_log_soon(env);
+  flushes_.checkpoint();
+  pilot_->pressed(env);
 }
 
 Replica::Status Replica::status() const {

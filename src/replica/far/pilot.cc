@@ -56,7 +56,11 @@ void Pilot::tick(Env& env) {
 void Pilot::lead(Env& env) {
   const Far& far = common_.config.far;
   vouches_.begin(env, env.now < vouches_until_);
-  const Chart now = chart(env.now);
+  Chart now = chart(env.now);
+  // A few writes, or old ones such as those of the start, say too little of a disk.
+  if (timed_in_a_row_ < writes_timed || env.now > timed_until_) {
+    for (Chart::Site& site : now.sites) site.station.disk = {};
+  }
   placer_.look(env, now, env.now < burdened_until_);
   if (far.usual_protocol.empty() || !common_.leads()) return;
   const bool agreed = std::ranges::all_of(now.sites, [&](const Chart::Site& site) {
@@ -92,6 +96,8 @@ void Pilot::sound(const Env& env, NodeId only) {
                     .wants_leases = env.now < leases_until_,
                     .wants_vouches = env.now < vouches_until_,
                     .chooses = !common_.config.far.usual_protocol.empty()};
+  // Where its log begins, or is to begin.
+  if (common_.config.far.witness) sounding.station.applied = std::max(common_.lineage.cut(), wanted_cut_);
   pacer_.tell(sounding, env.now);
   soundings_.send(env, sounding, only);
 }
@@ -111,7 +117,10 @@ void Pilot::on_frame(Env& env, NodeId from, Sounding&& sounding) {
 void Pilot::persisted(const Env& env, Ticket upto) {
   if (common_.timed.ticket.none() || upto < common_.timed.ticket) return;
   const Duration took = env.now - std::exchange(common_.timed, {}).since;
-  if (env.now >= burdened_until_) disk_.add(took);
+  if (env.now < burdened_until_) return;
+  disk_.add(took);
+  timed_in_a_row_ = env.now - took > timed_until_ ? 1 : timed_in_a_row_ + 1;
+  timed_until_ = env.now + common_.config.far.settle / 2;
 }
 
 void Pilot::committed(const Entry& entry) {
@@ -126,6 +135,28 @@ void Pilot::durable(Env& env, SnapshotMeta state) {
   cut_tail(env);
 }
 
+// All keyspaces of a node share its log. So the short tail of a quiet one holds all that the others have
+// written since, and the full members have no reason of their own to flush it.
+void Pilot::pressed(Env& env) {
+  constexpr Duration time_to_flush = 10s;
+  if (!common_.config.far.witness || !active()) return;
+  const Index cut = common_.lineage.cut();
+  if (wanted_cut_ > cut) {
+    if (env.now < wanted_since_ + time_to_flush) return;
+    const bool safe = std::ranges::any_of(soundings_.links(), [&](const auto& each) {
+      const Station& its = each.second.last.station;
+      return !its.witness && its.applied >= wanted_cut_ && soundings_.heard(each.second, env.now);
+    });
+    if (!safe) return sound(env);  // the others may sleep. Else this tail may be the last copy
+    common_.host.warn("the log is full, so this witness gives up entries that a full member has not flushed");
+    given_up_ = wanted_cut_;
+    cut_tail(env);
+  }
+  wanted_cut_ = common_.state.applied().index;
+  wanted_since_ = env.now;
+  if (wanted_cut_ > common_.lineage.cut()) sound(env);  // which wakes the keyspace
+}
+
 void Pilot::cut_tail(Env& env) {
   if (!common_.config.far.witness) return;
   Index all_have(UINT64_MAX);
@@ -134,11 +165,11 @@ void Pilot::cut_tail(Env& env) {
     const Soundings::Link* link = soundings_.find(voter);
     all_have = std::min(all_have, link != nullptr ? link->last.station.applied : Index());
   }
-  if (auto cut = tail_.release(all_have)) snapshots_.durable(env, *std::move(cut));
+  if (auto cut = tail_.release(std::max(all_have, given_up_))) snapshots_.durable(env, *std::move(cut));
 }
 
 // A witness that was sent a state has no entries in front of it. After a restart this member must not need
-// them.
+// them. The same lets a witness that is pressed cut its log.
 void Pilot::reach_tails() {
   for (const auto& [member, link] : soundings_.links()) {
     const Station& its = link.last.station;

@@ -41,6 +41,7 @@ class Pilot {
   void persisted(const Env& env, Ticket upto);
   void committed(const Entry& entry);
   void durable(Env& env, SnapshotMeta state);  // the log may be cut behind it
+  void pressed(Env& env);                      // the node needs the room that this log takes
   void reads_by_lease(const Env& env) { leases_until_ = env.now + common_.config.far.remembers; }
   void read_stale(const Env& env, Duration stale, ReadDone done);
 
@@ -69,7 +70,13 @@ class Pilot {
   Chooser chooser_;
   Vouches vouches_;
   Tail tail_;
-  Latest disk_{5};
+  Index wanted_cut_;  // of a witness that is pressed
+  Instant wanted_since_;
+  Index given_up_;  // its tail in front of this, whoever lacks it
+  static constexpr std::size_t writes_timed = 5;
+  Latest disk_{writes_timed};
+  std::size_t timed_in_a_row_ = 0;  // writes of the log, without a long pause
+  Instant timed_until_ = Instant::min();
   std::uint64_t written_ = 0;                // since the last tick
   std::uint64_t writes_ = 0;                 // as Station has them
   bool saw_large_ = false;                   // an entry, since the last tick

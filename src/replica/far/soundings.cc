@@ -97,7 +97,7 @@ void Soundings::send(const Env& env, const Sounding& told, NodeId only) {
     sounding.echo = echo(link, env.now);
     // A witness keeps its log from there. After a restart a member may have to learn anew what it had
     // applied.
-    sounding.station.applied = link.counted == 0 || link.last.station.witness || told.station.witness
+    sounding.station.applied = !told.station.witness && (link.counted == 0 || link.last.station.witness)
                                    ? common_.lineage.cut()
                                    : told.station.applied;
     common_.host.send(member.id, codec::encode(frame));  // never packed: the other may be of any release

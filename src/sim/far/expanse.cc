@@ -73,6 +73,9 @@ class Expanse::Site final : public Tenant {
     kernel.deliver(fate, {EventKind::deliver, target, 0, machine_->id().value, std::move(frame), the_group});
   }
 
+  void recovered(KeyspaceId /*keyspace*/, const Recovered& log, Index /*applied*/) override {
+    expanse_->found.at(machine_->slot()) = log;
+  }
   void opened(node::Keyspace& its) override { keyspace = &its; }
   void stopped() override {
     keyspace = nullptr;
@@ -97,6 +100,7 @@ class Expanse::Site final : public Tenant {
 Expanse::Expanse(Setup setup)
     : bytes_to(setup.regions.size()),
       chunks_to(setup.regions.size()),
+      found(setup.regions.size()),
       setup_(std::move(setup)),
       rng_(setup_.seed),
       kernel_(rng_.fork(), {.latency = 0us, .jitter = 100us}, nullptr) {

@@ -79,6 +79,7 @@ class Expanse {
   std::vector<std::string> said;  // by the nodes, for operators
   std::vector<std::uint64_t> bytes_to;
   std::vector<std::uint64_t> chunks_to;  // of states
+  std::vector<Recovered> found;          // in each log, at its latest start
 
   // The first write that is asked from now on, and acknowledged: when that is. None if it takes longer.
   std::optional<Duration> until_next_write(Duration at_most);

@@ -91,6 +91,35 @@ TEST_P(Apart, GoesOnWhenTheLeaderIsHeardAndHearsNobody) {
   EXPECT_LE(expanse.until_next_write(5s).value_or(5s), 4 * Expanse::least_timeout);
 }
 
+TEST_P(Apart, NobodyWaitsOutALeaderThatHasResigned) {
+  Expanse expanse(in());
+  expanse.run(2s);
+  const std::uint32_t old = expanse.await_leader();
+  for (std::uint32_t other = 0; other < 3; ++other) expanse.network().cut(other, old);
+  ASSERT_TRUE(expanse.run_until([&] { return expanse.leader() != old; }, 2s));
+  expanse.load((old + 1) % 3, 5ms);
+  EXPECT_LE(expanse.until_next_write(5s).value_or(5s), Expanse::least_timeout / 2);
+}
+
+TEST_P(Apart, ALearnerBehindANarrowLinkSlowsNoWrite) {
+  const auto burst_takes = [](std::uint64_t bytes_a_second) {
+    far::Setup setup = in(std::vector<Region>(4));
+    setup.learners = 1;
+    Expanse expanse(setup);
+    expanse.lay_all({.latency = 20ms});
+    for (std::uint32_t voter = 0; voter < 3; ++voter)
+      expanse.network().lay(voter, 3, {.latency = 20ms, .bytes_a_second = bytes_a_second});
+    expanse.run(3s);
+    const std::uint32_t leader = expanse.await_leader();
+    const Moment begun = expanse.now();
+    constexpr std::size_t writes = 300;
+    for (std::size_t i = 0; i < writes; ++i) expanse.write(leader, 2048);
+    EXPECT_TRUE(expanse.run_until([&] { return expanse.acks.size() == writes; }, 10s));
+    return expanse.now() - begun;
+  };
+  EXPECT_LE(burst_takes(64'000), burst_takes(0) + 5ms);
+}
+
 TEST_P(Apart, WorksWhereAFifthOfTheFramesIsLost) {
   const Outcome outcome = bad_links(in(), {.latency = 20ms, .loss = 0.2}, 10s, 16);
   EXPECT_EQ(outcome.failure, "");
@@ -147,6 +176,21 @@ TEST_P(Apart, ALeaderWithASlowDiskHandsOver) {
   EXPECT_TRUE(expanse.run_until([&] { return expanse.leader().value_or(slow) != slow; }, 30s));
   EXPECT_THAT(expanse.said, Contains(HasSubstr("this node is slow")));
   EXPECT_EQ(expanse.verdict(), "");
+}
+
+TEST_P(Apart, AnIdleLeaderStaysAfterAFewSlowWrites) {
+  Expanse expanse(in());
+  expanse.run(2s);
+  const std::uint32_t leader = expanse.await_leader();
+  const std::uint64_t leaderships = expanse.leaderships;
+  expanse.drive(leader).set_sync_time(120ms);
+  for (int i = 0; i < 6; ++i) {
+    expanse.write(leader);
+    expanse.run(300ms);
+  }
+  expanse.drive(leader).sync_as_usual();
+  expanse.run(15s);
+  EXPECT_EQ(expanse.leaderships, leaderships);
 }
 
 TEST_P(Apart, TheLeaderGoesToTheWritersAndStays) {

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "registry/registry.h"
+#include "replica/far/witness_mark.h"
 #include "sim/far/expanse.h"
 
 namespace quorate::sim::far {
@@ -22,6 +23,30 @@ class WithAWitness : public testing::TestWithParam<const char*> {
             .seed = seed,
             .regions = *parse_regions("virginia,ohio,virginia"),
             .tune = tune};
+  }
+  // The first site leads, and the second flushes only when it is asked to.
+  static far::Setup with_an_idle_flusher() {
+    far::Setup setup = sites();
+    setup.tune = [tune = setup.tune](std::uint32_t slot, node::KeyspaceConfig& own) {
+      tune(slot, own);
+      own.replica.far.priority = slot == 0 ? 1 : 0;
+      if (slot == 1) own.replica.flush_after_entries = 1'000'000;
+    };
+    return setup;
+  }
+  // Where the log on the witness's disk begins.
+  static Index cut_of_the_witness(Expanse& expanse) {
+    expanse.kill(third);
+    expanse.start(third);
+    const auto& cut = expanse.found[third].snapshot;
+    return cut ? cut->index : Index();
+  }
+  static void write_for_a_second(Expanse& expanse) {
+    EXPECT_TRUE(expanse.run_until([&] { return expanse.leader() == 0U; }, 20s));
+    expanse.load(0, 20ms);
+    expanse.run(1s);
+    expanse.stop_loads();
+    expanse.run(1s);
   }
   static std::uint32_t full_leader(Expanse& expanse) {
     EXPECT_TRUE(expanse.run_until([&] { return expanse.leader().value_or(third) != third; }, 20s));
@@ -65,6 +90,92 @@ TEST_P(WithAWitness, TheLeaderDiesWhileTheOtherFullMemberIsBehind) {
   expanse.load(other, 20ms);
   EXPECT_TRUE(expanse.until_next_write(5s));
   EXPECT_EQ(full_leader(expanse), other);
+  EXPECT_EQ(expanse.verdict(), "");
+}
+
+TEST_P(WithAWitness, TheTailBeginsWhereTheSlowestFullMemberHasFlushed) {
+  Expanse expanse(with_an_idle_flusher());
+  write_for_a_second(expanse);
+  expanse.keyspace(1).checkpoint();
+  expanse.machine(1).settle();
+  write_for_a_second(expanse);
+  const Index slowest = expanse.keyspace(1).status().flushed;
+  ASSERT_GT(expanse.keyspace(third).status().flushed, slowest + 30);
+  const Index cut = cut_of_the_witness(expanse);
+  EXPECT_GT(cut, Index(30));
+  EXPECT_LE(cut, slowest);
+}
+
+TEST_P(WithAWitness, FullMembersFlushUpToAStateThatTheWitnessWasSent) {
+  Expanse expanse(with_an_idle_flusher());
+  expanse.run(2s);
+  expanse.black_out(third);
+  write_for_a_second(expanse);
+  ASSERT_EQ(expanse.keyspace(1).status().flushed, Index());
+  expanse.start(third);
+  expanse.run(3s);
+  const Index cut = cut_of_the_witness(expanse);
+  ASSERT_GT(cut, Index(30));
+  EXPECT_GE(expanse.keyspace(1).status().flushed, cut);
+}
+
+TEST_P(WithAWitness, AWitnessWhoseLogIsFullHasTheOthersFlush) {
+  Expanse expanse(with_an_idle_flusher());
+  write_for_a_second(expanse);
+  const Index applied = expanse.keyspace(third).replica().applied();
+  expanse.keyspace(third).checkpoint();
+  expanse.machine(third).settle();
+  expanse.run(2s);
+  EXPECT_GE(expanse.keyspace(1).status().flushed, applied);
+  EXPECT_GE(cut_of_the_witness(expanse), applied);
+}
+
+TEST_P(WithAWitness, AWitnessWhoseLogStaysFullGivesUpItsTail) {
+  for (const Duration pressed_for : {Duration(3s), Duration(12s)}) {
+    Expanse expanse(with_an_idle_flusher());
+    expanse.run(2s);
+    expanse.black_out(1);
+    write_for_a_second(expanse);
+    for (const Moment end = expanse.now() + pressed_for; expanse.now() < end; expanse.run(1s)) {
+      expanse.keyspace(third).checkpoint();
+      expanse.machine(third).settle();
+    }
+    EXPECT_EQ(cut_of_the_witness(expanse) > Index(30), pressed_for > 10s);
+    expanse.start(1);
+    EXPECT_EQ(expanse.verdict(), "");
+  }
+}
+
+TEST_P(WithAWitness, AWitnessWhoseLogStaysFullKeepsTheLastCopy) {
+  Expanse expanse(with_an_idle_flusher());
+  expanse.run(2s);
+  expanse.black_out(1);
+  write_for_a_second(expanse);
+  expanse.black_out(0);
+  for (int second = 0; second < 15; ++second) {
+    expanse.keyspace(third).checkpoint();
+    expanse.machine(third).settle();
+    expanse.run(1s);
+  }
+  EXPECT_EQ(cut_of_the_witness(expanse), Index());
+  expanse.start(1);
+  EXPECT_EQ(expanse.verdict(), "");
+}
+
+TEST_P(WithAWitness, ARepairKeepsTheMarkOfAWitness) {
+  Expanse expanse(sites());
+  expanse.load(0, 20ms);
+  expanse.run(3s);
+  expanse.kill(third);
+  expanse.drive(third).lose_state("far");
+  expanse.start(third);
+  EXPECT_THAT(expanse.said, testing::Contains(testing::HasSubstr("REPAIR")));
+  EXPECT_THAT(expanse.found[third].records[replica::generation_key].str(),
+              testing::HasSubstr(std::string(replica::witness_mark)));
+  expanse.run(5s);
+  expanse.black_out(1);
+  EXPECT_TRUE(expanse.until_next_write(5s)) << "it votes again";
+  EXPECT_EQ(expanse.rows(third), 0U);
   EXPECT_EQ(expanse.verdict(), "");
 }
 
