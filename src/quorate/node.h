@@ -53,6 +53,7 @@ struct NodeOptions {
   // Names the state in the directory and in log lines. It is the same at all nodes, and never changes.
   std::string keyspace = "state";
   // "raft", "multi_paxos", "zab" or "paxos". It is the same at all nodes and at every start.
+  // "auto" begins with "raft", and lets the leader choose once all nodes say so (docs/guide/far-apart.md).
   // "pbft" and "hotstuff" survive f lying nodes out of 3f+1. With them, the calls that change members or
   // leader are `invalid`.
   std::string protocol = "raft";
@@ -70,7 +71,7 @@ struct NodeOptions {
   // Time-outs follow the links, and `election_timeout` is their least. The leader moves to the writers.
   bool adaptive = false;
   std::string region = {};     // a label. With it the leader moves to the writers, too
-  std::uint32_t priority = 0;  // the node with the highest one leads
+  std::uint32_t priority = 0;  // 0 to 1000; the node with the highest one leads
   // It votes, keeps no state and never keeps the lead. Commands and reads at it are `invalid`. It needs
   // "raft", "multi_paxos" or "zab".
   bool witness = false;

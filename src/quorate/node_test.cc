@@ -116,6 +116,50 @@ TEST_F(PublicNode, ANewMemberTakesOverThroughTls) {
   EXPECT_THAT(failure(second.add_member(1, ports_[1].address())), HasSubstr("new id"));
 }
 
+TEST_F(PublicNode, TheHighestPriorityLeadsAndEachLevelOfReadsIsServed) {
+  std::vector<Node> nodes;
+  for (std::uint64_t id = 1; id <= 3; ++id) {
+    NodeOptions its = options(id, 3);
+    its.protocol = "auto";
+    its.adaptive = true;
+    its.region = id == 3 ? "west" : "east";
+    its.priority = id == 3 ? 7 : 0;
+    nodes.push_back(open(its).value());
+  }
+  const auto third_leads = [&] { return nodes[0].status().value().leader == 3; };
+  EXPECT_EQ(text(nodes[0].propose("a")), "a");
+  ASSERT_TRUE(eventually(third_leads));
+  ASSERT_TRUE(eventually([&] { return nodes[0].move_leader(1).has_value(); }));
+  EXPECT_TRUE(eventually([&] { return nodes[0].read("") && third_leads(); }));
+  EXPECT_EQ(nodes[0].status().value().protocol, "raft");
+
+  EXPECT_EQ(text(nodes[1].propose("b")), "ab");
+  EXPECT_EQ(text(nodes[0].read_stale(0ms, "")), "ab");
+  EXPECT_THAT(failure(nodes[0].read_stale(-1ms, "")), HasSubstr("stale"));
+  nodes[1].stop();
+  nodes[2].stop();
+  EXPECT_EQ(text(nodes[0].read_stale(1h, "")), "ab") << "it needs no other node";
+}
+
+TEST_F(PublicNode, AWitnessBringsItsTailAndServesNobody) {
+  NodeOptions small = options(3, 3);
+  small.witness = true;
+  bool executed = false;
+  Node witness = open(small, [&] { executed = true; }).value();
+  Node first = open(options(1, 3)).value();
+  EXPECT_EQ(text(first.propose("a")), "a");
+  EXPECT_THAT(failure(witness.propose("x")), HasSubstr("witness"));
+  for (const auto level : {Consistency::linearizable, Consistency::lease, Consistency::local})
+    EXPECT_NE(failure(witness.read("", level)), "no error");
+  EXPECT_NE(failure(witness.read_stale(1h, "")), "no error");
+  first.stop();
+  Node second = open(options(2, 3)).value();
+  EXPECT_EQ(text(second.propose("b")), "ab");
+  EXPECT_TRUE(eventually([&] { return witness.status().value().leader == 2; }));
+  witness.stop();
+  EXPECT_FALSE(executed);
+}
+
 TEST_F(PublicNode, WithoutAMajorityOnlyLocalReadsSucceed) {
   NodeOptions alone = options(1, 3);
   alone.request_timeout = 100ms;
@@ -166,6 +210,12 @@ TEST_F(PublicNode, ABadOptionIsNamed) {
   EXPECT_THAT(with(&NodeOptions::keyspace, "a/b"), HasSubstr("keyspace"));
   EXPECT_THAT(with(&NodeOptions::ca_file, "ca.pem"), HasSubstr("key_file"));
   EXPECT_THAT(with(&NodeOptions::election_timeout, 0ms), HasSubstr("election_timeout"));
+  EXPECT_THAT(with(&NodeOptions::region, "São Paulo"), HasSubstr("region"));
+  EXPECT_THAT(with(&NodeOptions::priority, 1001U), HasSubstr("priority"));
+  NodeOptions witness = options(1, 3);
+  witness.witness = true;
+  witness.protocol = "paxos";
+  EXPECT_THAT(failure(open(witness)), HasSubstr("a witness can not run paxos"));
   const Node running = open(options(1, 1)).value();
   EXPECT_THAT(with(&NodeOptions::id, 1U), HasSubstr("data directory"));
   EXPECT_THAT(with(&NodeOptions::directory, directory_.path() + "/other"), HasSubstr(ports_[1].address()));

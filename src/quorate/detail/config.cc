@@ -1,6 +1,7 @@
 #include "quorate/detail/config.h"
 
-#include "registry/registry.h"
+#include "cluster/names.h"
+#include "registry/witnessed.h"
 #include "tls/context.h"
 
 namespace quorate::embedding {
@@ -20,6 +21,10 @@ Checked check(const NodeOptions& options) {
     if (timeout < 10ms || timeout > 24h)
       return std::unexpected("election_timeout and request_timeout must be between 10 ms and 24 hours");
   }
+  if (!options.region.empty() && !cluster::is_plain_name(options.region, "-_."))
+    return std::unexpected("region has at most 64 letters, digits, '-', '_' and '.'");
+  if (options.priority > (options.witness ? 0U : 1000U))
+    return std::unexpected("priority is at most 1000, and a witness has none");
   const bool plain = options.certificate_file.empty();
   if (plain != options.key_file.empty() || plain != options.ca_file.empty())
     return std::unexpected("TLS needs all of certificate_file, key_file and ca_file");
@@ -78,6 +83,16 @@ std::expected<NodeInfo, std::string> member_at(std::uint64_t id, const std::stri
   return NodeInfo{std::to_string(id), {net::to_url(*parsed)}, {}};
 }
 
+replica::Far far_of(const NodeOptions& options) {
+  return {.sounds = true,
+          .adapts = options.adaptive,
+          .name = std::to_string(options.id),
+          .region = options.region,
+          .priority = options.priority,
+          .witness = options.witness,
+          .resume_within = 5min};
+}
+
 std::expected<runtime::NodeConfig, std::string> without_keyspaces(const NodeOptions& options) {
   runtime::NodeConfig config;
   Checked checked = check(options);
@@ -91,12 +106,13 @@ std::expected<runtime::NodeConfig, std::string> without_keyspaces(const NodeOpti
 
 std::expected<runtime::NodeConfig, std::string> config_of(const NodeOptions& options, MakeStateMachine make) {
   if (!make) return std::unexpected("the function that makes the state machine is empty");
-  const auto protocol = registry::find(options.protocol);
+  const bool chooses = options.protocol == "auto";
+  const auto protocol = registry::find(chooses ? NodeOptions().protocol : options.protocol);
   if (!protocol) return std::unexpected(protocol.error());
   if ((*protocol)->faults == FaultModel::byzantine && options.join)
     return std::unexpected("join needs a protocol for crashes; with " + options.protocol +
                            " the members are fixed");
-  if (options.witness && !(*protocol)->can.lease_reads)
+  if (options.witness && !registry::bears_witnesses(**protocol))
     return std::unexpected("a witness can not run " + options.protocol);
   auto config = without_keyspaces(options);
   if (!config) return config;
@@ -107,12 +123,11 @@ std::expected<runtime::NodeConfig, std::string> config_of(const NodeOptions& opt
   keyspace.settings.election_timeout = options.election_timeout;
   keyspace.settings.heartbeat = options.election_timeout / 5;
   keyspace.replica.request_timeout = options.request_timeout;
-  keyspace.replica.far = {.sounds = true,
-                          .adapts = options.adaptive,
-                          .name = std::to_string(options.id),
-                          .region = options.region,
-                          .priority = options.priority,
-                          .witness = options.witness};
+  keyspace.replica.far = far_of(options);
+  if (!chooses) return config;
+  keyspace.may_run = options.witness ? registry::witnessed() : registry::all();
+  keyspace.at_first = true;
+  keyspace.replica.far.usual_protocol = (*protocol)->name;
   return config;
 }
 

@@ -15,4 +15,6 @@ namespace quorate::embedding {
 [[nodiscard]] std::expected<runtime::NodeConfig, std::string> config_of(const NodeOptions& options,
                                                                         MakeStateMachine make);
 
+[[nodiscard]] replica::Far far_of(const NodeOptions& options);
+
 }  // namespace quorate::embedding

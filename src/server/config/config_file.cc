@@ -206,8 +206,7 @@ void read_protocol(Section& section, const KnownNames& known, Keyspace& keyspace
     keyspace.protocol = section.choice("protocol", "raft", known.protocols);
     return;
   }
-  keyspace.protocol_at_first = true;
-  keyspace.far.usual_protocol = keyspace.protocol;
+  let_the_leader_choose(keyspace);
 }
 
 Keyspace read_keyspace(Section& section, const KnownNames& known) {

@@ -17,6 +17,7 @@
 #include "server/config/client_limits.h"
 #include "server/config/discovery_srv.h"
 #include "server/config/setting.h"
+#include "server/config/site.h"
 
 namespace quorate::server {
 namespace {
@@ -341,6 +342,7 @@ Or<Keyspace> keyspace_of(const EtcdFlags& flags) {
   Keyspace keyspace;
   keyspace.name = "default";
   keyspace.protocol = flags.protocol;
+  if (flags.protocol == "auto") let_the_leader_choose(keyspace);
   auto listen = addresses("--listen-client-urls", flags.listen_client_urls);
   if (!listen) return std::unexpected(listen.error());
   keyspace.listen = std::move(*listen);

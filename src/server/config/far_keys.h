@@ -10,13 +10,13 @@
 #include "server/config/config.h"
 #include "server/config/keyspace_text.h"
 #include "server/config/section.h"
+#include "server/config/site.h"
 
 namespace quorate::server {
 
 inline std::string read_plain_name(Section& section, const std::string& key) {
   std::string name = section.text(key, "");
-  if (!name.empty() && !is_node_name(name))
-    section.fail(*section.find(key), key, "must be at most 64 letters, digits, '-', '_' and '.'");
+  if (!name.empty() && !is_node_name(name)) section.fail(*section.find(key), key, no_plain_name);
   return name;
 }
 
@@ -24,11 +24,11 @@ inline std::string read_plain_name(Section& section, const std::string& key) {
 inline void read_site(Section& section, Config& config) {
   Site& site = config.site;
   site.region = read_plain_name(section, "region");
-  site.priority = static_cast<std::uint32_t>(section.number("priority", 0, 0, 1000));
+  site.priority = static_cast<std::uint32_t>(section.number("priority", 0, 0, highest_priority));
   site.witness = section.flag("witness", false);
   if (site.witness && site.priority != 0)
-    section.fail(*section.find("priority"), "priority", "a witness never keeps the lead, so it has none");
-  if (site.witness) config.segment_bytes = 1U << 20U;
+    section.fail(*section.find("priority"), "priority", witness_has_no_priority);
+  if (site.witness) config.segment_bytes = segment_of_a_witness;
   section.for_each_text("delays", [&](const toml::node& node, const std::string& text) {
     const std::size_t equals = std::min(text.find('='), text.size());
     std::uint64_t id = 0;
@@ -52,17 +52,6 @@ inline void read_far_keys(Section& section, Keyspace& keyspace) {
     if (keyspace.model != "etcd") section.fail(*node, "reads", "is for keyspaces whose model is \"etcd\"");
     keyspace.reads = *level;
   }
-}
-
-// What the node is for this keyspace.
-inline void put_at_site(Keyspace& keyspace, const Config& node) {
-  replica::Far& far = keyspace.far;
-  far.name = node.name;
-  far.region = node.site.region;
-  far.witness = node.site.witness;
-  const bool pinned =
-      !keyspace.leader.empty() && (keyspace.leader == far.name || keyspace.leader == far.region);
-  far.priority = pinned ? replica::Far::pinned : node.site.priority;
 }
 
 }  // namespace quorate::server

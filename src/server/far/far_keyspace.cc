@@ -3,32 +3,17 @@
 #include <algorithm>
 #include <chrono>
 #include <utility>
-#include <vector>
 
 #include <spdlog/spdlog.h>
 
 #include "api/etcd/pages.h"
-#include "registry/registry.h"
+#include "registry/witnessed.h"
 #include "server/far/place_text.h"
 #include "server/listeners.h"
 #include "server/member_pages.h"
 
 namespace quorate::server {
 namespace {
-
-// The leader of these has the whole log, so a witness that is elected can bring its tail to the others.
-bool bears_witnesses(const Descriptor& protocol) {
-  return protocol.family == Family::replicated_log && protocol.faults == FaultModel::crash;
-}
-
-std::span<const Descriptor> protocols_of_a_witness() {
-  static const std::vector<Descriptor> those = [] {
-    std::vector<Descriptor> found;
-    std::ranges::copy_if(registry::served(), std::back_inserter(found), bears_witnesses);
-    return found;
-  }();
-  return those;
-}
 
 class WitnessService final : public Service {
  public:
@@ -43,7 +28,11 @@ class WitnessService final : public Service {
     for (const auto& address : served_.config.listen) {
       if (opened) opened = listeners_.listen(address, pages_, "a witness's pages", limits);
     }
-    return opened ? pages_.listen(listeners_) : opened;
+    if (!opened) return opened;
+    opened = pages_.listen(listeners_);
+    if (opened || !served_.config.zookeeper.metrics_may_fail) return opened;
+    spdlog::warn("{}; it goes on without", opened.error());
+    return {};
   }
 
   void start(std::function<void()> ready) override {
@@ -87,14 +76,14 @@ std::expected<void, std::string> set_far(const Keyspace& keyspace, runtime::Keys
   replica.replica.far.resume_within = 5min;
   if (!keyspace.far.witness) return {};
   const std::string subject = "keyspace '" + keyspace.name + "': a witness ";
-  if (!bears_witnesses(*replica.runs)) {
+  if (!registry::bears_witnesses(*replica.runs)) {
     std::string able;
-    for (const Descriptor& each : protocols_of_a_witness())
+    for (const Descriptor& each : registry::witnessed())
       able.append(able.empty() ? "" : ", ").append(each.name);
     return std::unexpected(subject + "can not run " + keyspace.protocol + "; it runs: " + able);
   }
   if (keyspace.verifiable) return std::unexpected(subject + "can not keep a verifiable log");
-  replica.may_run = protocols_of_a_witness();
+  replica.may_run = registry::witnessed();
   // Protocols hold their log in memory. The tail may take half of what this keyspace has.
   replica::Far& far = replica.replica.far;
   far.tail_bytes = std::min<std::uint64_t>(far.tail_bytes, 8 * replica.settings.keep_bytes);

@@ -8,9 +8,11 @@
 
 #include <fmt/format.h>
 
+#include "server/config/keyspace_text.h"
 #include "server/config/reachable.h"
 #include "server/config/section.h"
 #include "server/config/setting.h"
+#include "server/config/site.h"
 #include "server/config/zookeeper/properties.h"
 #include "server/config/zookeeper/zoo_groups.h"
 #include "server/config/zookeeper/zoo_pages.h"
@@ -47,9 +49,11 @@ class ZooCfg {
     read_zoo_access(all_, keyspace_.zookeeper);
     read_timeouts();
     read_limits();
+    read_place();
     tell_the_rest();
     for (const auto& address : keyspace_.listen) keyspace_.client_urls.push_back(net::to_url(address));
     config_.keyspaces.push_back(std::move(keyspace_));
+    settle_at_site(config_);
     return std::move(config_);
   }
 
@@ -233,6 +237,24 @@ class ZooCfg {
     zookeeper.words = split(all_.take("4lw.commands.whitelist"), ',');
     zookeeper.words.emplace_back("srvr");  // ZooKeeper always allows it: `zkServer.sh status` asks it
     zookeeper.enforce_quota = all_.flag("enforceQuota");
+  }
+
+  // Quorate's own keys, which ZooKeeper ignores.
+  void read_place() {
+    Site& site = config_.site;
+    site.region = trimmed(all_.take("quorate.region"));
+    if (!site.region.empty() && !is_node_name(site.region)) all_.fail("quorate.region", no_plain_name);
+    const std::string priority(trimmed(all_.take("quorate.priority")));
+    const char* end = priority.data() + priority.size();
+    const auto parsed = std::from_chars(priority.data(), end, site.priority);
+    if (!priority.empty() &&
+        (parsed.ec != std::errc() || parsed.ptr != end || site.priority > highest_priority))
+      all_.fail("quorate.priority", fmt::format("must be a whole number from 0 to {}", highest_priority));
+    const std::string witness = lower_case(std::string(trimmed(all_.take("quorate.witness"))));
+    if (!witness.empty() && witness != "true" && witness != "false")
+      all_.fail("quorate.witness", "must be true or false");
+    site.witness = witness == "true";
+    if (site.witness && site.priority != 0) all_.fail("quorate.priority", witness_has_no_priority);
   }
 
   // What changes the promises that clients or operators count on is a warning each.
