@@ -80,12 +80,14 @@ TEST_P(WithAWitness, TheLeaderDiesWhileTheOtherFullMemberIsBehind) {
   const std::uint32_t other = 1 - leader;
   expanse.load(leader, 20ms);
   expanse.run(1s);
+  const Index has = expanse.keyspace(other).replica().committed();
   expanse.black_out(other);
   expanse.run(2s);
-  ASSERT_GT(expanse.acks.size(), 50U);
+  ASSERT_GT(expanse.keyspace(third).status().flushed, has + 50);
   expanse.black_out(leader);
   expanse.black_out(third);  // the tail is on its disk
   expanse.start(third);
+  EXPECT_LE(expanse.found[third].snapshot.value_or(SnapshotMeta()).index, has);
   expanse.start(other);
   expanse.load(other, 20ms);
   EXPECT_TRUE(expanse.until_next_write(5s));
