@@ -32,9 +32,10 @@ struct Machine {  // what a node tells of itself
   std::vector<std::string> peer_urls{};
   std::string key{};                             // its public one; empty until it has spoken
   std::map<std::string, std::string> listens{};  // the URL of each keyspace that its file has
+  std::vector<std::string> witness_of{};         // protocols; empty: it is no witness (witnesses.h)
   friend bool operator==(const Machine&, const Machine&) = default;
 };
-BOOST_DESCRIBE_STRUCT(Machine, (), (name, zone, host, peer_urls, key, listens))
+BOOST_DESCRIBE_STRUCT(Machine, (), (name, zone, host, peer_urls, key, listens, witness_of))
 
 enum class Duty : std::uint8_t {
   active,
@@ -74,10 +75,11 @@ struct Spec {  // what an operator asks for
   std::string protocol{};  // the first one
   std::uint32_t port = 0;  // 0: none
   std::uint32_t replicas = 0;
-  std::string settings{};  // the host's own
+  std::string settings{};     // the host's own
+  bool needs_states = false;  // at all replicas: none is a witness
   friend bool operator==(const Spec&, const Spec&) = default;
 };
-BOOST_DESCRIBE_STRUCT(Spec, (), (name, model, protocol, port, replicas, settings))
+BOOST_DESCRIBE_STRUCT(Spec, (), (name, model, protocol, port, replicas, settings, needs_states))
 
 struct KeyspaceRow {
   Serial serial = 0;
@@ -117,11 +119,12 @@ struct Head {
   Serial last_serial = 0;
   std::vector<Dropped> dropped{};  // the latest
   Version forgotten = 0;           // a copy that is older may lack a drop that is not among them
+  bool adapts = false;             // the time-outs above are the least, and follow the links
   friend bool operator==(const Head&, const Head&) = default;
 };
 BOOST_DESCRIBE_STRUCT(Head, (),
                       (pool, version, heartbeat, election_timeout, token, last_seat, last_serial, dropped,
-                       forgotten))
+                       forgotten, adapts))
 
 struct Delta {       // brings an atlas of version `from` or later to that of `head`
   Version from = 0;  // 0: it has every row

@@ -89,7 +89,7 @@ void Calls::finish() {
 
 void Calls::timer() {
   finish();
-  const Duration patience = 2 * site_->atlas.head().election_timeout;
+  const Duration patience = 2 * site_->timeout();
   for (auto& [id, open] : open_) {
     if (!open.answer && site_->now() - open.sent_at >= patience) send(id, open);
   }

@@ -80,11 +80,12 @@ void Founding::ask(Done done) {
 }
 
 // This runs within the keyspace, so the timer goes on from here.
-void Founding::propose(const node::Keyspace& first) {
+void Founding::propose(node::Keyspace& first) {
   const auto status = first.status();
   const bool stable = !status.membership.joint() && status.membership_index <= status.applied;
   if (!stable || status.membership.find(site_->self()) == nullptr) return;
   charter_ = charter_of(site_->node.cluster(), status.membership, first.settings());
+  charter_->head.adapts = first.replica().far().adapts;
   for (const Member& member : status.membership.members) silent_.insert(member.id);
   site_->set_timer(Timer::founding, {});
 }

@@ -31,7 +31,7 @@ class Founding {
   [[nodiscard]] std::string objection() const;      // of this node to any pool; empty: none
 
  private:
-  void propose(const node::Keyspace& first);
+  void propose(node::Keyspace& first);
   [[nodiscard]] std::string promise(std::uint64_t pool);
 
   Site* site_;

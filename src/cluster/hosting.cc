@@ -6,6 +6,7 @@
 
 #include "cluster/directory.h"
 #include "cluster/rules.h"
+#include "cluster/witnesses.h"
 
 namespace quorate::cluster {
 namespace {
@@ -20,6 +21,10 @@ node::KeyspaceConfig directory_config(const Config& config, const Head& head) {
   directory.model = [] { return std::make_unique<Directory>(); };
   directory.settings.heartbeat = head.heartbeat;
   directory.settings.election_timeout = head.election_timeout;
+  directory.replica.far = {.sounds = head.adapts,
+                           .adapts = head.adapts,
+                           .name = config.machine.name,
+                           .priority = config.machine.witness_of.empty() ? 1U : 0U};
   directory.replica.flush_after_entries = 2'000;
   directory.replica.answer_timeout = std::clamp<Duration>(4 * head.heartbeat, 1s, 2s);
   directory.storage = config.storage;
@@ -59,6 +64,14 @@ bool is_over_at(const KeyspaceRow& row, NodeId self) {
 }  // namespace
 
 std::expected<node::Recall::Placed, std::string> placed_by(const Config& config, Atlas atlas) {
+  // Else its replicas would stop one by one, and be erased.
+  const NodeRow* own = atlas.node(config.self);
+  if (atlas.has(config.self) && !own->machine.key.empty() &&
+      is_witness(own) == config.machine.witness_of.empty()) {
+    return std::unexpected(std::string("the pool knows this node as a ") +
+                           (is_witness(own) ? "witness" : "full member") +
+                           ". Start it as that, or empty its data directory and let it join as a new node");
+  }
   node::Recall::Placed placed;
   std::set<KeyspaceId> seats;
   std::set<KeyspaceId> over;

@@ -21,6 +21,8 @@ struct Carried {  // a frame of a keyspace, where either end is a seat
 };
 struct Gossip {  // pulse.h
   Bytes message{};
+  Duration sent{};  // by the sender's clock, in a pool that adapts
+  Duration echo{};  // `sent` of the gossip that this one answers
 };
 struct Aside {  // of whoever hosts the pool
   Bytes message{};
@@ -109,7 +111,7 @@ struct Envelope {
 };
 
 BOOST_DESCRIBE_STRUCT(Carried, (), (from, to, keyspace, frame))
-BOOST_DESCRIBE_STRUCT(Gossip, (), (message))
+BOOST_DESCRIBE_STRUCT(Gossip, (), (message, sent, echo))
 BOOST_DESCRIBE_STRUCT(Aside, (), (message))
 BOOST_DESCRIBE_STRUCT(Since, (), (version))
 BOOST_DESCRIBE_STRUCT(Dismissed, (), ())

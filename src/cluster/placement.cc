@@ -5,6 +5,8 @@
 #include <optional>
 #include <tuple>
 
+#include "cluster/witnesses.h"
+
 namespace quorate::cluster {
 namespace {
 
@@ -21,6 +23,7 @@ struct Host {
   bool stays = false;  // it keeps its seats, and may get more
   int load = 0;        // seats, when the moves under way are over
   int incoming = 0;
+  bool witness = false;  // it gets a seat only for the sake of its zone, or where no other node is free
 };
 using Hosts = std::vector<Host*>;
 
@@ -30,8 +33,17 @@ int crowd(const Hosts& hosts, const Host& of) {
 
 Host* worst_of(const Hosts& hosts) {
   return *std::ranges::max_element(hosts, {}, [&](const Host* host) {
-    return std::tuple(host->dead, crowd(hosts, *host), host->load, host->row->number);
+    return std::tuple(host->dead, crowd(hosts, *host), host->witness, host->load, host->row->number);
   });
+}
+
+std::size_t witnesses_in(const Hosts& hosts) {
+  return static_cast<std::size_t>(std::ranges::count(hosts, true, &Host::witness));
+}
+
+bool suits(const KeyspaceRow& row, const Host& host, const Hosts& beside) {
+  return !host.witness ||
+         (follows(*host.row, row) && witnesses_in(beside) < most_witnesses(row, row.spec.replicas));
 }
 
 class Placement {
@@ -44,7 +56,8 @@ class Placement {
                     .zone = zones.try_emplace(row.machine.zone, zones.size()).first->second,
                     .unsure = health.unsure.contains(id),
                     .dead = health.dead.contains(id),
-                    .stays = row.duty == Duty::active && !health.lost.contains(id)};
+                    .stays = row.duty == Duty::active && !health.lost.contains(id),
+                    .witness = is_witness(&row)};
     }
     zones_ = zones.size();
     for (const auto& [serial, row] : atlas.keyspaces()) count(row);
@@ -54,11 +67,12 @@ class Placement {
     }
   }
 
-  std::vector<NodeId> first(std::size_t replicas) {
+  std::vector<NodeId> first(std::size_t replicas, const KeyspaceRow& row) {
     Hosts chosen;
     std::vector<NodeId> nodes;
     while (chosen.size() < replicas) {
-      Host* host = best([&](const Host& each) { return std::ranges::count(chosen, &each) == 0; }, chosen);
+      Host* host =
+          best([&](const Host& each) { return std::ranges::count(chosen, &each) == 0; }, row, chosen);
       if (host == nullptr) break;
       chosen.push_back(host);
       nodes.push_back(host->row->id);
@@ -72,7 +86,7 @@ class Placement {
       for (const auto& [serial, row] : atlas_->keyspaces()) {
         if (all.size() == most_moves) return all;
         if (row.pinned || std::ranges::count(all, serial, &Move::serial) != 0) continue;
-        if (const auto move = (this->*step)(row)) all.push_back(*move);
+        if (const auto move = (this->*step)(row); move && !drops_a_tail(row, *move)) all.push_back(*move);
       }
     }
     return all;
@@ -130,13 +144,15 @@ class Placement {
   }
 
   template <class Fit>
-  Host* best(Fit fit, const Hosts& beside) {
+  Host* best(Fit fit, const KeyspaceRow& row, const Hosts& beside) {
     const auto rank = [&](const Host& host) {
-      return std::tuple(host.unsure, crowd(beside, host), host.load, host.row->number);
+      return std::tuple(host.unsure, crowd(beside, host), host.witness, host.load, host.row->number);
     };
     Host* found = nullptr;
     for (auto& [id, host] : hosts_) {
-      if (host.stays && (found == nullptr || rank(host) < rank(*found)) && fit(host)) found = &host;
+      if (host.stays && (found == nullptr || rank(host) < rank(*found)) && fit(host) &&
+          suits(row, host, beside))
+        found = &host;
     }
     return found;
   }
@@ -154,6 +170,30 @@ class Placement {
     return {.serial = row.serial, .as_of = row.version, .retire = atlas_->seat_at(row, host.row->id)->id};
   }
 
+  // While a full voter is away, a witness may have the only second copy of what that one lacks.
+  bool drops_a_tail(const KeyspaceRow& row, const Move& move) {
+    const Seat* seat = row.serial != directory_serial ? row.seat(move.retire) : nullptr;
+    const Host* goes = seat != nullptr && seat->stage == Stage::voting ? host_of(*seat) : nullptr;
+    if (goes == nullptr || !goes->witness || goes->dead) return false;
+    return std::ranges::any_of(row.seats, [this](const Seat& each) {
+      const Host* host = each.stage == Stage::voting ? host_of(each) : nullptr;
+      return host != nullptr && !host->witness && host->stays && host->unsure;
+    });
+  }
+
+  // A keyspace that shrinks gives up its witnesses first, unless it has a voter that is dead.
+  Host* extra_witness(const KeyspaceRow& row) {
+    if (row.count(Stage::voting) <= wanted(row)) return nullptr;
+    Hosts witnesses;
+    for (const Seat& seat : row.seats) {
+      Host* host = seat.stage == Stage::voting ? host_of(seat) : nullptr;
+      if (host != nullptr && host->dead) return nullptr;
+      if (host != nullptr && host->witness) witnesses.push_back(host);
+    }
+    if (witnesses.size() <= most_witnesses(row, row.spec.replicas)) return nullptr;
+    return *std::ranges::min_element(witnesses, {}, &Host::stays);
+  }
+
   // What keeps the keyspace at its number of replicas, on nodes that stay.
   std::optional<Move> repair(const KeyspaceRow& row) {
     Host* going = nullptr;  // of a voter
@@ -161,17 +201,19 @@ class Placement {
       Host* host = host_of(seat);
       if (host == nullptr) continue;
       if (seat.stage == Stage::joining && (host->dead || !host->stays)) return retire(row, *host);
-      if (seat.stage != Stage::voting || host->stays) continue;
+      if (seat.stage != Stage::voting || host->stays || has_the_last_state(*atlas_, row, seat.id)) continue;
       const auto urgency = [](const Host& each) { return std::pair(each.dead, each.row->duty); };
       if (going == nullptr || urgency(*host) > urgency(*going)) going = host;
     }
     if (row.count(Stage::joining) != 0 || !has_quorum(row)) return std::nullopt;
     const Hosts kept = staying(row);
-    Host* spare = kept.size() < wanted(row) ? best([&](const Host& host) { return is_free(row, host); }, kept)
-                                            : nullptr;
+    Host* spare = kept.size() < wanted(row)
+                      ? best([&](const Host& host) { return is_free(row, host); }, row, kept)
+                      : nullptr;
     const bool may_add = spare != nullptr && !spare->unsure && spare->incoming < most_incoming;
     // A seat can not retire while the others lack a quorum without it. A new one may give them that.
     if (row.moving()) return may_add ? std::optional(add(row, *spare)) : std::nullopt;
+    if (const Host* extra = extra_witness(row)) return retire(row, *extra);
     // One for one: each voter that is dead or about to go makes the quorum harder to reach.
     if (going != nullptr && row.count(Stage::voting) > wanted(row)) return retire(row, *going);
     if (kept.size() > wanted(row)) return retire(row, *outgoing_.at(row.serial).front());
@@ -189,15 +231,16 @@ class Placement {
     Hosts kept = staying(row);
     const bool settled = kept.size() == wanted(row) && kept.size() == row.count(Stage::voting);
     if (!settled || std::ranges::any_of(kept, &Host::unsure)) return std::nullopt;
-    for (Host* target : lightest_of_each_zone(row)) {
+    for (Host* target : lightest_of_each_zone(row, kept)) {
       kept.push_back(target);
       ++target->load;
       Host* worst = worst_of(kept);
       const bool spreads = crowd(kept, *worst) > crowd(kept, *target);
+      const bool fills = worst->witness && !target->witness;
       const bool evens = worst->load > target->load && row.serial != directory_serial;
       --target->load;
       kept.pop_back();
-      if (!spreads && !evens) continue;
+      if (!spreads && !fills && !evens) continue;
       if (target->incoming >= most_incoming_for_balance) return std::nullopt;
       --worst->load;
       return add(row, *target);
@@ -205,11 +248,13 @@ class Placement {
     return std::nullopt;
   }
 
-  Hosts lightest_of_each_zone(const KeyspaceRow& row) {
+  Hosts lightest_of_each_zone(const KeyspaceRow& row, const Hosts& beside) {
     Hosts lightest(zones_, nullptr);
     for (auto& [id, host] : hosts_) {
       Host*& so_far = lightest[host.zone];
-      if (host.stays && !host.unsure && (so_far == nullptr || host.load < so_far->load) && is_free(row, host))
+      const bool lighter =
+          so_far == nullptr || std::pair(host.witness, host.load) < std::pair(so_far->witness, so_far->load);
+      if (host.stays && !host.unsure && lighter && is_free(row, host) && suits(row, host, beside))
         so_far = &host;
     }
     std::erase(lightest, nullptr);
@@ -226,8 +271,9 @@ class Placement {
 
 }  // namespace
 
-std::vector<NodeId> place(const Atlas& atlas, std::size_t replicas, const std::set<NodeId>& avoid) {
-  return Placement(atlas, {.unsure = avoid}).first(replicas);
+std::vector<NodeId> place(const Atlas& atlas, std::size_t replicas, const std::set<NodeId>& avoid,
+                          const KeyspaceRow& row) {
+  return Placement(atlas, {.unsure = avoid}).first(replicas, row);
 }
 
 std::vector<Move> plan(const Atlas& atlas, const Health& health) { return Placement(atlas, health).moves(); }

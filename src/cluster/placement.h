@@ -22,9 +22,10 @@ struct Health {               // each set holds the next one
   friend bool operator==(const Health&, const Health&) = default;
 };
 
-// The nodes for a new keyspace. One that is to be avoided is taken only where there is no other.
+// The nodes for a new keyspace. One that is to be avoided is taken only where there is no other. Witnesses
+// are taken for what `row` lets them.
 [[nodiscard]] std::vector<NodeId> place(const Atlas& atlas, std::size_t replicas,
-                                        const std::set<NodeId>& avoid);
+                                        const std::set<NodeId>& avoid, const KeyspaceRow& row = {});
 
 // The next steps, at most one for a keyspace. None when all is as it should be, or all that can be is under
 // way.

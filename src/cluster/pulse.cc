@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/advice.h"
 #include "core/codec.h"
 
 namespace quorate::cluster {
@@ -12,11 +13,14 @@ constexpr auto first_timer = static_cast<std::uint64_t>(Timer::first_of_pulse);
 constexpr std::size_t longest_gossip = 256 * most_nodes;
 constexpr Duration time_to_appear = 10s;  // of a node that was admitted
 
+Duration least_round_trip(const Head& head) { return std::max<Duration>(20ms, head.heartbeat * 2 / 3); }
+
 }  // namespace
 
 void Pulse::follow_atlas() {
   const Atlas& atlas = site_->atlas;
   std::erase_if(seen_, [&](const auto& each) { return !atlas.has(each.first); });
+  std::erase_if(trips_, [&](const auto& each) { return !atlas.has(each.first); });
   for (const auto& [id, row] : atlas.nodes()) {
     if (row.duty == Duty::removed || id == site_->self()) continue;
     // The gossip takes those that it begins with for alive, and says so if they are not.
@@ -27,12 +31,11 @@ void Pulse::follow_atlas() {
 }
 
 void Pulse::start() {
-  dissemination::Settings settings{
-      .self = site_->self(),
-      .members = {site_->self()},
-      .round_trip = std::max<Duration>(20ms, site_->atlas.head().heartbeat * 2 / 3),
-      .options = {{"even_traffic", "true"}},
-      .admits = [site = site_](NodeId node) { return site->atlas.has(node); }};
+  dissemination::Settings settings{.self = site_->self(),
+                                   .members = {site_->self()},
+                                   .round_trip = least_round_trip(site_->atlas.head()),
+                                   .options = {{"even_traffic", "true"}},
+                                   .admits = [site = site_](NodeId node) { return site->atlas.has(node); }};
   for (const auto& [id, seen] : seen_) settings.members.push_back(id);
   std::ranges::sort(settings.members);
   protocol_ = site_->config.pulse(settings, {});
@@ -43,24 +46,42 @@ void Pulse::start() {
 }
 
 void Pulse::receive(NodeId from, const Gossip& gossip) {
-  if (gossip.message.size() <= longest_gossip) step(Receive<Bytes>{from, gossip.message});
+  if (gossip.message.size() > longest_gossip || !protocol_) return;
+  const Duration now = site_->now().time_since_epoch();
+  if (gossip.echo > Duration() && gossip.echo <= now) measure(from, now - gossip.echo);
+  step(Receive<Bytes>{from, gossip.message}, {from, gossip.sent});
+}
+
+// One pause of a node must not slow the pulse, so the figure at most doubles with each answer. A probe
+// through a helper takes two round trips, after the wait for the direct one.
+void Pulse::measure(NodeId node, Duration trip) {
+  const Duration least = least_round_trip(site_->atlas.head());
+  trips_[node] = std::min({trip, 2 * std::max(site_->round_trip, least), Duration(1s)});
+  Duration farthest{};
+  for (const auto& [id, each] : trips_) farthest = std::max(farthest, each);
+  site_->round_trip = farthest;
+  Env env = site_->node.io().env();
+  protocol_->advise(env, {.round_trip = std::max(least, farthest * 2 / 3),
+                          .heartbeat = std::max(10 * least, 4 * farthest)});
 }
 
 void Pulse::timer(TimerId id) { step(TimerFired{TimerId(id.value - first_timer)}); }
 
-void Pulse::step(dissemination::Protocol::In&& input) {
+void Pulse::step(dissemination::Protocol::In&& input, Asker asker) {
   if (!protocol_) return;
   Env env = site_->node.io().env();
   protocol_->step(env, std::move(input));
-  carry_out();
+  carry_out(asker);
 }
 
 // Gossip of membership keeps nothing on disk.
-void Pulse::carry_out() {
+void Pulse::carry_out(Asker asker) {
   node::Io& io = site_->node.io();
+  const Duration now = site_->atlas.head().adapts ? site_->now().time_since_epoch() : Duration();
   for (auto& effect : protocol_->take()) {
     if (auto* send = std::get_if<Send<Bytes>>(&effect)) {
-      site_->send(send->to, Gossip{std::move(send->message)});
+      site_->send(send->to,
+                  Gossip{std::move(send->message), now, send->to == asker.node ? asker.sent : Duration()});
     } else if (const auto* set = std::get_if<SetTimer>(&effect)) {
       io.set_timer(site_->id, TimerId(first_timer + set->id.value), set->at);
     } else if (const auto* cancel = std::get_if<CancelTimer>(&effect)) {

@@ -40,14 +40,20 @@ class Pulse {
   };
 
   void start();
-  void step(dissemination::Protocol::In&& input);
-  void carry_out();
+  struct Asker {  // whose gossip is being answered
+    NodeId node;
+    Duration sent;
+  };
+  void step(dissemination::Protocol::In&& input, Asker asker = {});
+  void carry_out(Asker asker);
+  void measure(NodeId node, Duration trip);
   void note(const dissemination::PeerState& state);
 
   Site* site_;
   Changed changed_;
   std::unique_ptr<dissemination::Protocol> protocol_;
   std::map<NodeId, Seen> seen_;
+  std::map<NodeId, Duration> trips_;  // the latest to each
 };
 
 }  // namespace quorate::cluster

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/witnesses.h"
+
 namespace quorate::cluster {
 namespace {
 
@@ -44,7 +46,8 @@ NodeId Router::choose(Open& open) const {
   if (row == nullptr || open.route.only_at) return open.route.only_at;
   std::vector<NodeId> nodes;
   for (const Seat& seat : row->seats) {
-    if (seat.stage == Stage::voting) nodes.push_back(site_->atlas.node_of(seat.id));
+    if (seat.stage == Stage::voting && !at_a_witness(site_->atlas, seat.id))
+      nodes.push_back(site_->atlas.node_of(seat.id));
   }
   const auto rank = [this, now = site_->now()](NodeId node) {
     const auto cut = cut_off_.find(node);
@@ -64,7 +67,7 @@ void Router::send(Open open) {
   const NodeId to = open.at = choose(open);
   if (to.none()) return put_off(std::move(open));
   const bool repeatable = open.route.kind != Asked::Kind::command;
-  open.again_at = repeatable ? site_->now() + 2 * site_->atlas.head().election_timeout : Instant::max();
+  open.again_at = repeatable ? site_->now() + 2 * site_->timeout() : Instant::max();
   Asked ask{++last_id_, open.route.keyspace, open.route.kind, open.route.request};
   open_.emplace(ask.id, std::move(open));
   to == site_->self() ? on(to, std::move(ask)) : site_->send(to, std::move(ask));
@@ -87,7 +90,8 @@ void Router::on(NodeId from, Asked ask) {
   node::Keyspace* keyspace = site_->replica(ask.keyspace);
   const KeyspaceRow* row = site_->atlas.keyspace(ask.keyspace);
   const Seat* seat = keyspace != nullptr && row != nullptr ? row->seat(keyspace->self()) : nullptr;
-  if (seat == nullptr || seat->stage != Stage::voting || ask.keyspace == directory_serial)
+  if (seat == nullptr || seat->stage != Stage::voting || ask.keyspace == directory_serial ||
+      !site_->config.machine.witness_of.empty())
     return tell(std::unexpected(Failure::no_leader));
   node::Lane& lane = keyspace->lane();
   lane.run([&node = site_->node, id = keyspace->id(), ask = std::move(ask),

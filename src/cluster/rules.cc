@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "cluster/placement.h"
+#include "cluster/witnesses.h"
 #include "core/id_text.h"
 
 namespace quorate::cluster {
@@ -60,14 +61,18 @@ class Rules {
 
   Ruled operator()(const Create& create) {
     Spec spec = create.spec;
-    if (spec.replicas == 0)
-      spec.replicas = static_cast<std::uint32_t>(std::clamp<std::size_t>(atlas_->count(Duty::active), 1, 3));
+    const KeyspaceRow like{.spec = spec};
+    if (spec.replicas == 0) {
+      spec.replicas = 3;
+      while (spec.replicas > 1 && room_for(*atlas_, like, spec.replicas) < spec.replicas) --spec.replicas;
+    }
     if (auto fits = check_new(spec); !fits) return fits;
-    if (auto fits = check_replicas(spec.replicas, spec); !fits) return fits;
+    if (auto fits = check_replicas(like, spec.replicas); !fits) return fits;
     if (const auto* other = at_port(spec.port))
       return refuse("keyspace '{}' has port {}", other->spec.name, spec.port);
     KeyspaceRow& row = add(std::move(spec));
-    for (const NodeId node : place(*atlas_, row.spec.replicas, {create.avoid.begin(), create.avoid.end()})) {
+    for (const NodeId node :
+         place(*atlas_, row.spec.replicas, {create.avoid.begin(), create.avoid.end()}, row)) {
       row.founders.push_back(new_seat(node));
       row.seats.push_back({row.founders.back(), Stage::voting});
     }
@@ -111,13 +116,18 @@ class Rules {
       row.pinned = amend.pinned.value_or(row.pinned);
       if (amend.replicas) {
         if (row.pinned) return refuse("keyspace '{}' is pinned to its members: add --movable", row.spec.name);
-        if (auto fits = check_replicas(*amend.replicas, row.spec); !fits) return fits;
+        if (auto fits = check_replicas(row, *amend.replicas); !fits) return fits;
         row.spec.replicas = *amend.replicas;
       }
       if (amend.protocol.empty() || amend.protocol == row.next_protocol) return {};
       // Its leader may have begun that change, so it can not be called off.
       if (!row.next_protocol.empty())
         return refuse("keyspace '{}' is on its way to {}: wait for that", row.spec.name, row.next_protocol);
+      for (const Seat& seat : row.seats) {
+        const NodeRow* node = atlas_->node(atlas_->node_of(seat.id));
+        if (seat.stage != Stage::gone && node != nullptr && !follows(*node, amend.protocol))
+          return refuse("keyspace '{}' has a witness, which can not run {}", row.spec.name, amend.protocol);
+      }
       if (amend.protocol != row.runs) row.next_protocol = amend.protocol;
       return {};
     });
@@ -126,11 +136,22 @@ class Rules {
   Ruled operator()(const Move& move) {
     return edit(move.serial, [&](KeyspaceRow& row) -> Ruled {
       if (row.version != move.as_of) return refuse("the keyspace has changed since");
+      if (move.retire && has_the_last_state(*atlas_, row, move.retire))
+        return refuse("only witnesses would be left");
       if (move.retire) advance(row, {move.retire, Stage::retiring});
       if (move.add_at.none()) return {};
       const NodeRow* node = atlas_->node(move.add_at);
       if (node == nullptr || node->duty != Duty::active || atlas_->seat_at(row, move.add_at) != nullptr)
         return refuse("that node can not take a seat");
+      const auto witnesses = std::ranges::count_if(row.seats, [&](const Seat& seat) {
+        const NodeRow* its = atlas_->node(atlas_->node_of(seat.id));
+        return seat.stage <= Stage::voting && is_witness(its) && its->duty == Duty::active;
+      });
+      // One more than it keeps, since a witness that is dead gets its successor first.
+      const std::size_t most = most_witnesses(row, row.spec.replicas);
+      const std::size_t for_now = move.retire || most == 0 ? most : most + 1;
+      if (is_witness(node) && (!follows(*node, row) || std::cmp_greater_equal(witnesses, for_now)))
+        return refuse("that node is a witness, and the keyspace can take none");
       row.seats.push_back({new_seat(move.add_at), Stage::joining});
       return {};
     });
@@ -163,7 +184,8 @@ class Rules {
       if (seat == nullptr || seat->stage >= Stage::retiring) return {};
       const std::size_t voters = row.count(Stage::voting) + row.count(Stage::retiring);
       const bool needed = seat->stage == Stage::voting && 2 * (row.count(Stage::voting) - 1) <= voters;
-      if (row.pinned || needed) return refuse("the replica can not be replaced now");
+      if (row.pinned || needed || has_the_last_state(*atlas_, row, fail.seat))
+        return refuse("the replica can not be replaced now");
       advance(row, {fail.seat, Stage::retiring});
       return {};
     });
@@ -228,11 +250,11 @@ class Rules {
     return {};
   }
 
-  [[nodiscard]] Ruled check_replicas(std::uint32_t replicas, const Spec& spec) const {
+  [[nodiscard]] Ruled check_replicas(const KeyspaceRow& row, std::uint32_t replicas) const {
     constexpr std::uint32_t most_of_a_ring = 64;  // no request of a client goes through its log
-    if (replicas == 0 || replicas > (spec.protocol == "gossip" ? most_of_a_ring : most_replicas))
+    if (replicas == 0 || replicas > (row.spec.protocol == "gossip" ? most_of_a_ring : most_replicas))
       return refuse("a keyspace has 1 to {} replicas, and by gossip up to {}", most_replicas, most_of_a_ring);
-    if (const std::size_t nodes = atlas_->count(Duty::active); replicas > nodes)
+    if (const std::size_t nodes = room_for(*atlas_, row, replicas); replicas > nodes)
       return refuse("{} replicas need as many nodes, and {} take replicas", replicas, nodes);
     return {};
   }
@@ -247,8 +269,7 @@ class Rules {
   [[nodiscard]] Ruled check_duty(const NodeRow& node, Duty duty) const {
     if (duty == Duty::active) return {};
     if (duty == Duty::removed && node.duty != Duty::leaving) return refuse("the node is not leaving");
-    const std::size_t others = atlas_->count(Duty::active) - (node.duty == Duty::active ? 1 : 0);
-    if (others == 0) return refuse("no other node takes replicas");
+    if (room_for(*atlas_, {}, 1, node.id) == 0) return refuse("no other node takes replicas");
     for (const auto& [serial, row] : atlas_->keyspaces()) {
       if (atlas_->seat_at(row, node.id) == nullptr) continue;
       if (duty == Duty::removed) return refuse("the node still has a replica of '{}'", row.spec.name);
@@ -256,6 +277,7 @@ class Rules {
         return refuse("keyspace '{0}' is pinned to {1}: run `quorate keyspace set {0} --movable` first",
                       row.spec.name, node.machine.name);
       }
+      const std::size_t others = room_for(*atlas_, row, row.spec.replicas, node.id);
       if (duty == Duty::draining && serial != directory_serial && others < row.spec.replicas) {
         return refuse(
             "keyspace '{0}' needs {1} nodes, and {2} would be left: add a node first. `quorate node remove "

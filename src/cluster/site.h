@@ -29,6 +29,8 @@ struct Site {
   [[nodiscard]] NodeId self() const { return config.self; }
   [[nodiscard]] Instant now() const { return node.io().env().now; }
   [[nodiscard]] std::uint64_t random() const { return node.io().env().rng.next() | 1U; }
+  // The pool's own, and longer where its nodes are far apart.
+  [[nodiscard]] Duration timeout() const { return atlas.head().election_timeout + 2 * round_trip; }
 
   void send(NodeId to, Body body) const;
   void set_timer(Timer timer, Duration in) const;
@@ -50,6 +52,7 @@ struct Site {
   std::map<KeyspaceId, Serial> serials{};    // of those
   Listener* listener = nullptr;
   bool settles_soon = false;
+  Duration round_trip{};  // to the farthest node, as the pulse has measured it; 0 unless the pool adapts
 };
 
 }  // namespace quorate::cluster

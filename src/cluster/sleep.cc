@@ -15,7 +15,7 @@ void Sleep::tend() {
       patience = std::min(patience, keyspace->settings().election_timeout / 3);
   }
   if (unanswered_.empty()) return;
-  answers_due_ = site_->now() + patience;
+  answers_due_ = site_->now() + patience + site_->round_trip * 5 / 4;
   set_timer();
 }
 

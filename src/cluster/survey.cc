@@ -20,7 +20,7 @@ void Survey::begin() {
     silent_.insert(id);
     site_->send(id, Inquire{id_});
   }
-  site_->set_timer(Timer::survey, silent_.empty() ? Duration() : 3 * site_->atlas.head().election_timeout);
+  site_->set_timer(Timer::survey, silent_.empty() ? Duration() : 3 * site_->timeout());
 }
 
 void Survey::on(NodeId from, Load load) {

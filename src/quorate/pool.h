@@ -54,6 +54,12 @@ struct PoolOptions {
   std::string certificate_file = {};
   std::string key_file = {};
   std::string ca_file = {};
+  // These too. `adaptive` is the same at all founders, and holds for the whole pool. A witness gets replicas
+  // where its zone has none, and passes commands and reads on.
+  bool adaptive = false;
+  std::string region = {};
+  std::uint32_t priority = 0;
+  bool witness = false;
 };
 
 // The kinds of state machine, by a name of your choice. Every node must have all that keyspaces use.

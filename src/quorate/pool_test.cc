@@ -88,6 +88,29 @@ class LibraryPool : public testing::Test {
   std::map<std::string, Pool> nodes;
 };
 
+TEST_F(LibraryPool, TwoSitesAndAWitnessSurviveTheLossOfOne) {
+  for (const std::string name : {"a", "b", "w"}) {
+    PoolOptions its = options(name);
+    for (const char* founder : {"a", "b", "w"}) its.founders[founder] = ports[founder].address();
+    its.adaptive = true;
+    its.witness = name == "w";
+    its.priority = name == "a" ? 1 : 0;
+    start(its);
+  }
+  create({.name = "k", .machine = "tally"});
+  ASSERT_TRUE(eventually([&] { return at("a").status()->keyspaces.at("k").nodes.size() == 3; }));
+  EXPECT_THAT(failure(at("a").set_protocol("k", "paxos")), testing::HasSubstr("has a witness"));
+  ASSERT_EQ(count(at("w"), "k"), "0");
+  EXPECT_EQ(text(at("w").propose("k", "+")), "1");
+  EXPECT_EQ(text(at("w").read("k", "", Consistency::local)).size(), 1U) << "a full replica answers";
+  nodes.erase("a");
+  EXPECT_EQ(count(at("w"), "k"), "1");
+  nodes.erase("w");
+  PoolOptions full = started["w"];
+  full.witness = false;
+  EXPECT_THAT(failure(open(full)), testing::HasSubstr("knows this node as a witness"));
+}
+
 TEST_F(LibraryPool, EveryNodeAnswersForEveryKeyspace) {
   found({"a", "b", "c"});
   create({.name = "one", .machine = "tally", .replicas = 1});

@@ -66,6 +66,7 @@ std::expected<runtime::KeyspaceConfig, std::string> any_config(const Keyspace& k
   }
   if (keyspace.verifiable)
     return std::unexpected(it + "the protocol " + keyspace.protocol + " has no log that could be verifiable");
+  if (keyspace.far.witness) return std::unexpected(it + "a witness can not run " + keyspace.protocol);
   auto group = logless->group(node, keyspace);
   if (!group) return std::unexpected(it + group.error());
   Descriptor runs = registry::for_directory();

@@ -197,7 +197,7 @@ std::expected<Exit, std::string> run_checked(Config& config) {
   of_node->links = *links;
   // ZooKeeper's tools add and remove the servers of a zoo.cfg.
   cluster::Pool* pool = nullptr;
-  if (!config.zoo_cfg && !config.site.witness) {
+  if (!config.zoo_cfg) {
     if (auto added = add_pool(*of_node, config, shares, std::move(admitted->seed), pool); !added)
       return std::unexpected(added.error());
   }

@@ -8,6 +8,7 @@
 #include <spdlog/spdlog.h>
 
 #include "cluster/shard_groups.h"
+#include "cluster/witnesses.h"
 #include "joining/marks.h"
 #include "server/config/keyspace_text.h"
 #include "server/dashboard/observatory.h"
@@ -61,6 +62,7 @@ std::vector<NodeId> Services::holders(const std::string& name, Key key) {
   if (row == nullptr || key_of(*row) != key) return nodes;
   for (const cluster::Seat& seat : row->seats) {
     const NodeId node = atlas.node_of(seat.id);
+    if (cluster::is_witness(atlas.node(node))) continue;
     if (seat.stage == cluster::Stage::voting && node != node_.id() && atlas.has(node)) nodes.push_back(node);
   }
   if (!nodes.empty())
@@ -192,8 +194,8 @@ void Services::follow(const cluster::KeyspaceRow& row) {
   const cluster::Seat* seat = replica != nullptr ? row.seat(replica->self()) : nullptr;
   if (its.serving && seat != nullptr && seat->stage >= cluster::Stage::retiring) stop(*its.serving, nullptr);
   const bool binds_itself = its.serving && !its.serving->stopping && !its.serving->config;
-  const bool begins =
-      !its.serving && seat != nullptr && seat->stage == cluster::Stage::voting && replica->seated();
+  const bool begins = !its.serving && seat != nullptr && seat->stage == cluster::Stage::voting &&
+                      replica->seated() && !config_.site.witness;
   const bool renewed = std::exchange(its.settings, row.spec.settings) != row.spec.settings;
   if (binds_itself || (!renewed && (its.refused || (its.door->is_open() && !begins)))) return;
   its.agent.reset();

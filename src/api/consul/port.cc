@@ -348,7 +348,8 @@ Port::~Port() = default;
 
 void Port::handle(http::Exchange& exchange) {
   if (!exchange.path().starts_with("/v1/") &&
-      (exchange.path().starts_with("/envoy.") || http::grpc::is_grpc(exchange.header("content-type"))))
+      (exchange.path().starts_with("/envoy.") || exchange.path() == "/place" ||
+       http::grpc::is_grpc(exchange.header("content-type"))))
     return grpc_.handle(exchange);
   if (access_.answered(exchange, exchange.method() == "GET" ? http::Stake::answer : http::Stake::effect))
     return;

@@ -5,6 +5,7 @@
 
 #include "cli/command.h"
 #include "cli/help/help.h"
+#include "cli/serve/site_flags.h"
 #include "cli/server_verbs.h"
 #include "server/config/keyspace_text.h"
 #include "server/config/reachable.h"
@@ -32,6 +33,7 @@ EXAMPLES
 
 struct JoinFlags {
   server::Config config;
+  SiteFlags site;
   tls::Settings peers;
   std::string token_file;
   std::string rebuild_after;
@@ -51,6 +53,7 @@ struct JoinFlags {
     app.add_option("--name", config.name, "of this node (the machine's name)")->type_name("NAME");
     app.add_option("--zone", pool.zone, "what fails together; replicas are spread over zones")
         ->type_name("NAME");
+    site.add_to(app);
     app.add_option("--host", pool.host, "where it listens and is reached (the machine's address)")
         ->type_name("HOST");
     app.add_option("--peer-port", pool.peer_port, "for other nodes (2380)")
@@ -89,6 +92,7 @@ struct JoinFlags {
   void complete() {
     config.source = "--join";
     read_token();
+    if (const auto placed = site.apply(config); !placed) throw Failure{0, placed.error()};
     if (!rebuild_after.empty()) config.pool.rebuild_after = parse_duration(rebuild_after);
     for (const auto& [flag, name] :
          {std::pair("--name", config.name), std::pair("--zone", config.pool.zone)}) {

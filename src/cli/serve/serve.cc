@@ -12,6 +12,7 @@
 #include "cli/help/help.h"
 #include "cli/serve/etcd_options.h"
 #include "cli/serve/given.h"
+#include "cli/serve/site_flags.h"
 #include "cli/server_verbs.h"
 #include "registry/registry.h"
 #include "server/config/etcd_yaml.h"
@@ -39,7 +40,7 @@ const char* const notes = R"(A CONFIGURATION FILE
   model = "etcd"
   listen = "0.0.0.0:2379"            # for clients
   advertise = "10.0.0.1:2379"        # where clients reach it; by default what it listens on
-  election_timeout = "180ms"         # heartbeat = "30ms"; longer for distant nodes
+  election_timeout = "180ms"         # heartbeat = "30ms"; without both they follow the links
   quota = "4GiB"                     # of keys and values, all revisions; by default none; 0: 2 GiB
   compaction_period = "0s"           # forget history older than this; 0: never
   [keyspace.tls]                     # optional, and [node.tls] for links between nodes: certificate, key, ca
@@ -85,6 +86,7 @@ class Serve {
     app_.add_flag("--debug", debug_, "short for --log-level debug");
     app_.add_flag("--force-new-cluster", force_new_cluster_,
                   "go on alone after a majority is lost; may lose writes");
+    site_.add_to(app_);
     etcd_.add_to(app_);
   }
 
@@ -103,6 +105,9 @@ class Serve {
     if (const auto ended = parse()) return *ended;
     auto config = configure();
     if (!config) return refuse(given_.as_written(config.error()));
+    if (const auto placed = site_.apply(*config); !placed) return refuse(given_.as_written(placed.error()));
+    if (force_new_cluster_ && config->site.witness)
+      return refuse("--force-new-cluster: a witness has no state to go on with");
     if (!dashboard_.empty()) config->dashboard = dashboard_;
     std::ranges::copy(given_.warnings, std::back_inserter(config->warnings));
     const auto format = log_format_ == "json" ? server::LogFormat::json : server::LogFormat::text;
@@ -166,7 +171,7 @@ class Serve {
   }
 
   std::expected<server::Config, std::string> configure() {
-    std::vector<std::string> protocols;
+    std::vector<std::string> protocols{"auto"};
     for (const auto& protocol : registry::served()) protocols.emplace_back(protocol.name);
     if (!file_.empty()) return from_file(server::protocol_names());
     if (!as_etcd_ && etcd_.first_given().empty()) {
@@ -205,6 +210,7 @@ class Serve {
   bool version_ = false;
   bool force_new_cluster_ = false;
   bool as_etcd_ = false;  // which runs with its defaults alone, too
+  SiteFlags site_;
   EtcdOptions etcd_;
   Given given_{app_};
 };

@@ -16,6 +16,7 @@
 
 #include <boost/describe.hpp>
 
+#include "core/advice.h"
 #include "core/dissemination.h"
 
 namespace quorate::swim {
@@ -89,6 +90,11 @@ class Swim {
 
   void start(Env& env, Out& out);
   void step(Env& env, const Input<Message, Request>& input, Out& out);
+  // Of a host that measures its links. `heartbeat` is the period.
+  void advise(Env& /*env*/, const Advice& advice, Out& /*out*/) {
+    if (advice.round_trip > Duration()) settings_.round_trip = advice.round_trip;
+    if (advice.heartbeat > Duration()) options_.period = advice.heartbeat;
+  }
   [[nodiscard]] std::optional<std::string> check_invariants() const { return std::nullopt; }
   [[nodiscard]] std::string describe() const;
 

@@ -9,12 +9,13 @@
 #include "quorate/detail/config.h"
 #include "quorate/detail/guest.h"
 #include "registry/pool.h"
-#include "registry/registry.h"
+#include "registry/witnessed.h"
 
 namespace quorate::embedding {
 namespace {
 
 constexpr std::string_view restored_word = " restored";
+constexpr std::string_view adaptive_word = " adaptive";
 
 std::expected<void, std::string> check_pool(const PoolOptions& options, const StateMachines& machines) {
   const auto is_name = [](const std::string& name) { return cluster::is_plain_name(name, "-_."); };
@@ -44,7 +45,10 @@ NodeOptions as_a_node(const PoolOptions& options) {
                    .request_timeout = options.request_timeout,
                    .certificate_file = options.certificate_file,
                    .key_file = options.key_file,
-                   .ca_file = options.ca_file};
+                   .ca_file = options.ca_file,
+                   .region = options.region,
+                   .priority = options.priority,
+                   .witness = options.witness};
   if (node.join) node.members[1] = options.address;
   for (const auto& [name, address] : options.founders) {
     const std::uint64_t id = node.members.size() + 1;
@@ -65,6 +69,7 @@ std::expected<joining::Joined, std::string> get_in(const PoolOptions& options, c
     timing.heartbeat = options.election_timeout / 5;
     cluster::Delta charter =
         cluster::charter_of(identity.cluster, runtime::first_membership(identity), timing);
+    charter.head.adapts = options.adaptive;
     identity.initial.clear();  // else the founders would be dialled for ever
     return joining::Joined{std::move(identity), std::move(charter)};
   }
@@ -80,16 +85,20 @@ std::expected<joining::Joined, std::string> get_in(const PoolOptions& options, c
 }
 
 auto configuring(const PoolOptions& options, StateMachines machines, const storage::RocksConfig& storage) {
-  return [request_timeout = options.request_timeout, machines = std::move(machines),
+  replica::Far far = far_of(as_a_node(options));
+  far.name = options.name;
+  return [far, request_timeout = options.request_timeout, machines = std::move(machines),
           storage](const cluster::KeyspaceRow& row) -> std::expected<node::KeyspaceConfig, std::string> {
     const auto machine = machines.find(row.spec.model);
     if (machine == machines.end())
       return std::unexpected("this node has no state machine '" + row.spec.model + "'");
     const auto protocol = registry::find(row.spec.protocol);
     if (!protocol) return std::unexpected(protocol.error());
+    if (far.witness && !registry::bears_witnesses(**protocol))
+      return std::unexpected("a witness can not run " + row.spec.protocol);
     node::KeyspaceConfig keyspace;
     keyspace.runs = **protocol;
-    keyspace.may_run = registry::served();
+    keyspace.may_run = far.witness ? registry::witnessed() : registry::served();
     keyspace.model = [make = machine->second, restored = row.spec.settings.ends_with(restored_word)] {
       return std::make_unique<Guest>(make(), restored);
     };
@@ -97,6 +106,8 @@ auto configuring(const PoolOptions& options, StateMachines machines, const stora
         std::chrono::milliseconds(std::strtoll(row.spec.settings.c_str(), nullptr, 10));
     keyspace.settings.heartbeat = keyspace.settings.election_timeout / 5;
     keyspace.replica.request_timeout = request_timeout;
+    keyspace.replica.far = far;
+    keyspace.replica.far.adapts = row.spec.settings.contains(adaptive_word);
     keyspace.storage = storage;
     keyspace.sleeps = true;
     return keyspace;
@@ -106,7 +117,9 @@ auto configuring(const PoolOptions& options, StateMachines machines, const stora
 }  // namespace
 
 std::string settings_of(const cluster::Head& pool, bool restored) {
-  return std::to_string(pool.election_timeout / 1ms).append(restored ? restored_word : "");
+  return std::to_string(pool.election_timeout / 1ms)
+      .append(pool.adapts ? adaptive_word : "")
+      .append(restored ? restored_word : "");
 }
 
 std::expected<PoolConfig, std::string> config_of(const PoolOptions& options, StateMachines machines) {
@@ -128,6 +141,7 @@ std::expected<PoolConfig, std::string> config_of(const PoolOptions& options, Sta
                   .zone = options.zone,
                   .peer_urls = config.node.peer_urls,
                   .key = key->public_bytes()};
+  if (options.witness) pool.machine.witness_of = registry::witnessed_names();
   auto joined = get_in(options, config);
   if (!joined) return std::unexpected(joined.error());
   config.node.identity = std::move(joined->identity);

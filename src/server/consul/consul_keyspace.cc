@@ -17,6 +17,7 @@
 #include "server/consul/consul_presence.h"
 #include "server/consul/consul_servers.h"
 #include "server/consul/consul_verdicts.h"
+#include "server/far/far_keyspace.h"
 #include "server/listeners.h"
 #include "server/metrics.h"
 #include "server/pool/door.h"
@@ -85,7 +86,7 @@ class ConsulPages final : public http::Handler {
   void handle(http::Exchange& exchange) override {
     const bool health = exchange.path() == "/health";
     if (access_.answered(exchange, health ? http::Stake::nothing : http::Stake::answer)) return;
-    if (serve_log_page(keyspace_, exchange)) return;
+    if (serve_log_page(keyspace_, exchange) || serve_place_page(keyspace_, exchange)) return;
     int status = 200;
     std::string text;
     if (health) {
@@ -213,6 +214,7 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
   }
 
   void handle(http::Exchange& exchange) override {
+    if (exchange.path() == "/place") return pages_.handle(exchange);
     exchange.path().starts_with("/envoy.") ? ads_.handle(exchange) : pool_calls_->handle(exchange);
   }
 

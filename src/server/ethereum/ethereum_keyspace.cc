@@ -7,6 +7,7 @@
 #include "server/consul/consul_servers.h"
 #include "server/ethereum/ethereum_config.h"
 #include "server/ethereum/front.h"
+#include "server/far/far_keyspace.h"
 #include "server/metrics.h"
 #include "server/proof/pages.h"
 
@@ -51,13 +52,16 @@ class EthereumKeyspace final : public Service, private rpc::Backend {
                       served_.keyspace.propose(std::move(command), std::move(done));
                     }},
                    intake_, served.config.name),
-        front_(
-            served.premises(),
-            {.backend = *this,
-             .trouble = [this] { return served_.keyspace.leader().none() ? "no leader" : obstacle(); },
-             .metrics = [this](std::string& out) { write_member_metrics(out, served_, leader_changes_); },
-             .page = [this](http::Exchange& exchange) { return serve_log_page(served_.keyspace, exchange); },
-             .news = [this] { sequencer_.propose(); }}) {}
+        front_(served.premises(),
+               {.backend = *this,
+                .trouble = [this] { return served_.keyspace.leader().none() ? "no leader" : obstacle(); },
+                .metrics = [this](std::string& out) { write_member_metrics(out, served_, leader_changes_); },
+                .page =
+                    [this](http::Exchange& exchange) {
+                      return serve_log_page(served_.keyspace, exchange) ||
+                             serve_place_page(served_.keyspace, exchange);
+                    },
+                .news = [this] { sequencer_.propose(); }}) {}
   ~EthereumKeyspace() override { served_.keyspace.on_leader_changed(nullptr); }
 
   std::expected<void, std::string> listen() override {

@@ -130,6 +130,7 @@ Admin::Asked Admin::create(const quoratepb::PoolCreate& asked) const {
   spec.settings = *text;
   const auto keyspace = keyspace_of(spec, config_);
   if (!keyspace) return std::unexpected(keyspace.error());
+  spec.needs_states = keyspace->verifiable;
   if (const std::string why = keyspace->consul ? consul_objection(*keyspace) : ""; !why.empty())
     return std::unexpected(why);
   if (const std::string why = keyspace->ethereum ? ethereum_objection(*keyspace) : ""; !why.empty())

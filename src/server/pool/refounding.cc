@@ -1,6 +1,7 @@
 #include "server/pool/refounding.h"
 
 #include "cluster/pool.h"
+#include "server/pool/setup.h"
 
 namespace quorate::server {
 
@@ -12,12 +13,14 @@ void refound_pool(const Config& config, const std::vector<cluster::Spec>& specs,
   timing.heartbeat = config.keyspaces.front().heartbeat;
   timing.election_timeout = config.keyspaces.front().election_timeout;
   cluster::Delta charter = cluster::charter_of(identity.cluster, first_membership(identity), timing);
+  charter.head.adapts = config.keyspaces.front().far.adapts;
   auto how = keyspaces.last(specs.size()).begin();
   for (const cluster::Spec& spec : specs) {
     cluster::KeyspaceRow row{.serial = ++charter.head.last_serial,
                              .spec = spec,
                              .runs = spec.protocol,
                              .version = cluster::charter_version};
+    if (const auto keyspace = keyspace_of(spec, config)) row.spec.needs_states = keyspace->verifiable;
     for (const cluster::NodeRow& node : charter.nodes) {
       const NodeId seat = cluster::Atlas::seat_id(++charter.head.last_seat, node.number);
       row.founders.push_back(seat);

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "cluster/shard_groups.h"
+#include "cluster/witnesses.h"
 #include "server/config/keyspace_text.h"
 #include "server/pool/setup.h"
 
@@ -60,6 +61,7 @@ void add_addresses(quoratepb::PoolKeyspace& to, const cluster::KeyspaceRow& row,
   std::map<std::uint32_t, std::string> in_order;
   for (const auto& [id, node] : atlas.nodes()) {
     if (node.duty == cluster::Duty::removed || node.machine.host.empty()) continue;
+    if (cluster::is_witness(&node) && (of_replicas || node.machine.listens.contains(row.spec.name))) continue;
     if (of_replicas && atlas.seat_at(row, id) == nullptr) continue;
     const auto own = node.machine.listens.find(row.spec.name);
     in_order[node.number] =

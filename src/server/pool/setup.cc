@@ -6,7 +6,7 @@
 #include "cluster/shard_groups.h"
 #include "core/id_text.h"
 #include "registry/pool.h"
-#include "registry/registry.h"
+#include "registry/witnessed.h"
 #include "server/config/keyspace_text.h"
 #include "server/logless.h"
 #include "server/models.h"
@@ -27,7 +27,8 @@ cluster::Adopt file_of(const Keyspace& keyspace, const Config& config) {
                    .model = keyspace.model,
                    .protocol = keyspace.protocol,
                    .port = address == keyspace.listen.end() ? 0U : address->port,
-                   .settings = text_of(keyspace, config)},
+                   .settings = text_of(keyspace, config),
+                   .needs_states = keyspace.verifiable},
           .pinned = fixed || config.source == "flags",
           .fixed = fixed};
 }
@@ -63,7 +64,8 @@ cluster::Machine machine_of(const Config& config, NodeId self, const std::string
           .host = pool_host(config).advertised,
           .peer_urls = config.peer_urls,
           .key = key,
-          .listens = std::move(listens)};
+          .listens = std::move(listens),
+          .witness_of = config.site.witness ? registry::witnessed_names() : std::vector<std::string>()};
 }
 
 std::expected<void, std::string> add_pool(runtime::NodeConfig& node, const Config& config,

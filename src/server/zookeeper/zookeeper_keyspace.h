@@ -11,6 +11,7 @@
 #include "api/zookeeper/audit.h"
 #include "api/zookeeper/backend.h"
 #include "api/zookeeper/port.h"
+#include "server/far/far_keyspace.h"
 #include "server/listeners.h"
 #include "server/proof/pages.h"
 #include "server/zookeeper/zoo_ensemble.h"
@@ -52,7 +53,9 @@ class ZookeeperKeyspace final : public Service, private api::zookeeper::Backend 
   }
   [[nodiscard]] Durations flush_times() const override { return served_.node.flush_times(); }
   void write_metrics(std::string& out) const override;
-  bool serve_log(http::Exchange& exchange) override { return serve_log_page(served_.keyspace, exchange); }
+  bool serve_log(http::Exchange& exchange) override {
+    return serve_log_page(served_.keyspace, exchange) || serve_place_page(served_.keyspace, exchange);
+  }
   [[nodiscard]] std::expected<void, std::string> open_audit();
   [[nodiscard]] std::expected<void, std::string> open_ports();
 
