@@ -27,7 +27,8 @@ const Seat* KeyspaceRow::seat(NodeId id) const {
 }
 
 std::size_t KeyspaceRow::count(Stage stage) const {
-  return static_cast<std::size_t>(std::ranges::count(seats, stage, &Seat::stage));
+  return static_cast<std::size_t>(std::ranges::count_if(
+      seats, [stage](const Seat& seat) { return seat.stage == stage && !seat.gateway; }));
 }
 
 const NodeRow* Atlas::node(NodeId id) const { return row_in(nodes_, id); }
@@ -79,15 +80,21 @@ NodeId Atlas::node_of(NodeId member) const {
   return id == nullptr ? NodeId() : *id;
 }
 
+std::vector<const KeyspaceRow*> Atlas::changed_since(Version version) const {
+  std::vector<const KeyspaceRow*> rows;
+  for (auto at = by_version_.upper_bound({version, UINT64_MAX}); at != by_version_.end(); ++at)
+    rows.push_back(keyspace(at->second));
+  std::ranges::sort(rows, {}, &KeyspaceRow::serial);
+  return rows;
+}
+
 Delta Atlas::since(Version version) const {
   const bool whole = version <= charter_version || version < head_.forgotten;
   Delta delta{.from = whole ? 0 : version, .head = head_};
   for (const auto& [id, row] : nodes_) {
     if (row.version > delta.from) delta.nodes.push_back(row);
   }
-  for (const auto& [serial, row] : keyspaces_) {
-    if (row.version > delta.from) delta.keyspaces.push_back(row);
-  }
+  for (const KeyspaceRow* row : changed_since(delta.from)) delta.keyspaces.push_back(*row);
   return delta;
 }
 
@@ -113,7 +120,11 @@ std::vector<Serial> Atlas::dropped_by(const Delta& delta) const {
 }
 
 void Atlas::take(Delta delta) {
-  for (const Serial serial : dropped_by(delta)) named_.erase(keyspaces_.extract(serial).mapped().spec.name);
+  for (const Serial serial : dropped_by(delta)) {
+    const KeyspaceRow row = std::move(keyspaces_.extract(serial).mapped());
+    named_.erase(row.spec.name);
+    by_version_.erase({row.version, serial});
+  }
   head_ = std::move(delta.head);
   for (auto& row : delta.nodes) put(std::move(row));
   for (auto& row : delta.keyspaces) put(std::move(row));
@@ -128,7 +139,10 @@ void Atlas::put(NodeRow row) {
 void Atlas::put(KeyspaceRow row) {
   const Serial serial = row.serial;
   named_[row.spec.name] = serial;
-  keyspaces_[serial] = std::move(row);
+  KeyspaceRow& kept = keyspaces_[serial];
+  by_version_.erase({kept.version, serial});
+  by_version_.emplace(row.version, serial);
+  kept = std::move(row);
 }
 
 void Atlas::store(const Delta& delta, const Put& put) const {

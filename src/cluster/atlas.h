@@ -5,8 +5,10 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <boost/describe.hpp>
@@ -24,6 +26,7 @@ inline constexpr Version charter_version = 1;  // of what a node knows before it
 inline constexpr Serial directory_serial = 1;
 inline constexpr std::size_t most_keyspaces = 10'000;
 inline constexpr std::size_t most_nodes = 1'000;
+inline constexpr std::size_t most_gateways = 128;  // of one keyspace: its leader sends each entry to all
 
 struct Machine {  // what a node tells of itself
   std::string name{};
@@ -65,9 +68,12 @@ enum class Stage : std::uint8_t {
 struct Seat {
   NodeId id{};  // as a member. In a keyspace from a file it may be the id of a node
   Stage stage = Stage::joining;
+  // It learns the log to serve clients, and has no vote. So it stays `joining`, until it retires or the pool
+  // needs a voter there. A seat is a gateway from its start, or never.
+  bool gateway = false;
   friend bool operator==(const Seat&, const Seat&) = default;
 };
-BOOST_DESCRIBE_STRUCT(Seat, (), (id, stage))
+BOOST_DESCRIBE_STRUCT(Seat, (), (id, stage, gateway))
 
 struct Spec {  // what an operator asks for
   std::string name{};
@@ -92,15 +98,18 @@ struct KeyspaceRow {
   std::string runs{};
   std::string next_protocol{};  // that is to end this generation; empty: none
   Version version = 0;
+  bool gateways = false;    // each node without a replica gets one
+  std::uint64_t bytes = 0;  // of a shard, roughly; 0: not known
+  NodeId leads{};           // the seat that is to lead a shard
   friend bool operator==(const KeyspaceRow&, const KeyspaceRow&) = default;
 
-  [[nodiscard]] const Seat* seat(NodeId id) const;  // null if it has none such
-  [[nodiscard]] std::size_t count(Stage stage) const;
+  [[nodiscard]] const Seat* seat(NodeId id) const;     // null if it has none such
+  [[nodiscard]] std::size_t count(Stage stage) const;  // without gateways
   [[nodiscard]] bool moving() const { return count(Stage::joining) + count(Stage::retiring) != 0; }
 };
 BOOST_DESCRIBE_STRUCT(KeyspaceRow, (),
                       (serial, spec, from_file, pinned, founders, seats, generation, runs, next_protocol,
-                       version))
+                       version, gateways, bytes, leads))
 
 struct Dropped {
   Serial serial = 0;
@@ -147,6 +156,8 @@ class Atlas {
   [[nodiscard]] const KeyspaceRow* keyspace(Serial serial) const;
   [[nodiscard]] const KeyspaceRow* keyspace_named(std::string_view name) const;
   [[nodiscard]] const Seat* seat_at(const KeyspaceRow& row, NodeId node) const;  // that is not gone
+  // In the order of their serials. A pool may have thousands, and a change costs only its own rows.
+  [[nodiscard]] std::vector<const KeyspaceRow*> changed_since(Version version) const;
 
   [[nodiscard]] bool has(NodeId id) const;  // a node that is not removed
   [[nodiscard]] std::size_t count(Duty duty) const;
@@ -173,6 +184,7 @@ class Atlas {
   std::map<std::uint32_t, NodeId> numbered_;
   std::map<Serial, KeyspaceRow> keyspaces_;
   std::map<std::string, Serial, std::less<>> named_;
+  std::set<std::pair<Version, Serial>> by_version_;
 };
 
 }  // namespace quorate::cluster

@@ -16,6 +16,7 @@ namespace quorate::cluster {
 struct Create {
   Spec spec{};                  // replicas 0: three, or as many as there are nodes
   std::vector<NodeId> avoid{};  // nodes that do not answer
+  std::uint64_t bytes = 0;      // as in a row
 };
 struct Drop {
   Serial serial = 0;
@@ -25,6 +26,8 @@ struct Amend {
   std::optional<std::uint32_t> replicas{};
   std::optional<bool> pinned{};
   std::string protocol{};  // empty: as it is
+  std::optional<bool> gateways{};
+  std::optional<std::uint64_t> bytes{};
 };
 struct SetDuty {
   NodeId node{};
@@ -56,9 +59,11 @@ struct Adopt {  // a keyspace of a file, or its new settings; Report brings its 
 };
 struct Move {  // one step of placement.h
   Serial serial = 0;
-  Version as_of = 0;  // of the row
-  NodeId add_at{};    // a node
-  NodeId retire{};    // a seat
+  Version as_of = 0;     // of the row
+  NodeId add_at{};       // a node
+  NodeId retire{};       // a seat
+  bool gateway = false;  // the added seat is one. Else a gateway there gets a vote
+  NodeId leads{};        // a seat
   friend bool operator==(const Move&, const Move&) = default;
 };
 struct Report {  // what a keyspace's log has settled. Each part stays true, so a late report does no harm
@@ -84,16 +89,16 @@ struct Answer {
   Version version = 0;    // from which the atlas shows it; 0: the directory has not begun, ask again
 };
 
-BOOST_DESCRIBE_STRUCT(Create, (), (spec, avoid))
+BOOST_DESCRIBE_STRUCT(Create, (), (spec, avoid, bytes))
 BOOST_DESCRIBE_STRUCT(Drop, (), (serial))
-BOOST_DESCRIBE_STRUCT(Amend, (), (serial, replicas, pinned, protocol))
+BOOST_DESCRIBE_STRUCT(Amend, (), (serial, replicas, pinned, protocol, gateways, bytes))
 BOOST_DESCRIBE_STRUCT(SetDuty, (), (node, duty))
 BOOST_DESCRIBE_STRUCT(SetToken, (), (token, renew))
 BOOST_DESCRIBE_STRUCT(Found, (), (charter))
 BOOST_DESCRIBE_STRUCT(Admit, (), (node, machine, dead))
 BOOST_DESCRIBE_STRUCT(Describe, (), (node, machine))
 BOOST_DESCRIBE_STRUCT(Adopt, (), (spec, pinned, fixed))
-BOOST_DESCRIBE_STRUCT(Move, (), (serial, as_of, add_at, retire))
+BOOST_DESCRIBE_STRUCT(Move, (), (serial, as_of, add_at, retire, gateway, leads))
 BOOST_DESCRIBE_STRUCT(Report, (), (serial, seats, generation, runs))
 BOOST_DESCRIBE_STRUCT(Fail, (), (serial, seat))
 BOOST_DESCRIBE_STRUCT(Command, (), (request, change))

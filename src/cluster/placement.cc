@@ -5,6 +5,7 @@
 #include <optional>
 #include <tuple>
 
+#include "cluster/shard_groups.h"
 #include "cluster/witnesses.h"
 
 namespace quorate::cluster {
@@ -14,6 +15,8 @@ namespace {
 constexpr int most_incoming = 8;
 constexpr int most_incoming_for_balance = 4;
 constexpr std::size_t most_moves = 64;  // of one plan
+constexpr std::int64_t lightest_shard = 64 << 10;
+constexpr std::uint64_t heaviest_shard = std::uint64_t{1} << 48U;  // so that sums fit
 
 struct Host {
   const NodeRow* row = nullptr;
@@ -21,19 +24,37 @@ struct Host {
   bool unsure = false;
   bool dead = false;
   bool stays = false;  // it keeps its seats, and may get more
-  int load = 0;        // seats, when the moves under way are over
+  // When the moves under way are over.
+  std::int64_t seats = 0;  // but for those of shards
+  std::int64_t bytes = 0;  // of shards
+  int leads = 0;           // shards
   int incoming = 0;
   bool witness = false;  // it gets a seat only for the sake of its zone, or where no other node is free
 };
+using Scale = std::int64_t Host::*;
+
+Scale scale_of(const KeyspaceRow& row) { return is_shard(row) ? &Host::bytes : &Host::seats; }
+
+// A shard of unknown size counts as a usual one.
+std::int64_t usual_bytes(const Atlas& atlas) {
+  std::uint64_t sum = 0;
+  std::uint64_t known = 0;
+  for (const auto& [serial, row] : atlas.keyspaces()) {
+    sum += std::min(row.bytes, heaviest_shard);
+    known += row.bytes != 0 ? 1 : 0;
+  }
+  return static_cast<std::int64_t>(sum / std::max<std::uint64_t>(known, 1));
+}
+
 using Hosts = std::vector<Host*>;
 
 int crowd(const Hosts& hosts, const Host& of) {
   return static_cast<int>(std::ranges::count(hosts, of.zone, &Host::zone));
 }
 
-Host* worst_of(const Hosts& hosts) {
+Host* worst_of(const Hosts& hosts, Scale scale) {
   return *std::ranges::max_element(hosts, {}, [&](const Host* host) {
-    return std::tuple(host->dead, crowd(hosts, *host), host->witness, host->load, host->row->number);
+    return std::tuple(host->dead, crowd(hosts, *host), host->witness, host->*scale, host->row->number);
   });
 }
 
@@ -48,7 +69,8 @@ bool suits(const KeyspaceRow& row, const Host& host, const Hosts& beside) {
 
 class Placement {
  public:
-  Placement(const Atlas& atlas, const Health& health) : atlas_(&atlas), active_(atlas.count(Duty::active)) {
+  Placement(const Atlas& atlas, const Health& health)
+      : atlas_(&atlas), active_(atlas.count(Duty::active)), usual_bytes_(usual_bytes(atlas)) {
     std::map<std::string_view, std::size_t> zones;
     for (const auto& [id, row] : atlas.nodes()) {
       if (row.duty == Duty::removed) continue;
@@ -62,8 +84,13 @@ class Placement {
     zones_ = zones.size();
     for (const auto& [serial, row] : atlas.keyspaces()) count(row);
     for (const auto& [serial, row] : atlas.keyspaces()) {
+      if (row.seats.size() <= wanted(row)) continue;
       Hosts kept = staying(row);
-      while (kept.size() > wanted(row)) --(outgoing_[serial].emplace_back(take_worst(kept)))->load;
+      while (kept.size() > wanted(row)) {
+        Host* worst = outgoing_[serial].emplace_back(worst_of(kept, scale_of(row)));
+        std::erase(kept, worst);
+        worst->*scale_of(row) -= weight(row);
+      }
     }
   }
 
@@ -82,10 +109,13 @@ class Placement {
 
   std::vector<Move> moves() {
     std::vector<Move> all;
-    for (const auto step : {&Placement::repair, &Placement::improve}) {
+    for (const auto step :
+         {&Placement::repair, &Placement::seat_gateways, &Placement::improve, &Placement::share_leads}) {
       for (const auto& [serial, row] : atlas_->keyspaces()) {
         if (all.size() == most_moves) return all;
-        if (row.pinned || std::ranges::count(all, serial, &Move::serial) != 0) continue;
+        if ((row.pinned && step != &Placement::seat_gateways) ||
+            std::ranges::count(all, serial, &Move::serial) != 0)
+          continue;
         if (const auto move = (this->*step)(row); move && !drops_a_tail(row, *move)) all.push_back(*move);
       }
     }
@@ -98,11 +128,21 @@ class Placement {
     return found == hosts_.end() ? nullptr : &found->second;
   }
 
+  // A shard that is nearly empty still takes memory and requests, so such shards must not gather at one node.
+  [[nodiscard]] std::int64_t weight(const KeyspaceRow& row) const {
+    if (!is_shard(row)) return 1;
+    const auto bytes = static_cast<std::int64_t>(std::min(row.bytes, heaviest_shard));
+    return std::max({bytes != 0 ? bytes : usual_bytes_, usual_bytes_ / 4, lightest_shard});
+  }
+
   void count(const KeyspaceRow& row) {
+    const Scale scale = scale_of(row);
+    const std::int64_t its = weight(row);
     for (const Seat& seat : row.seats) {
       Host* host = host_of(seat);
-      if (host == nullptr || seat.stage > Stage::voting) continue;
-      ++host->load;
+      if (host == nullptr || seat.stage > Stage::voting || seat.gateway) continue;
+      host->*scale += its;
+      if (seat.id == row.leads) ++host->leads;
       // One that waits for a quorum, or for an operator, takes no bandwidth.
       if (seat.stage == Stage::joining && !row.pinned && has_quorum(row)) ++host->incoming;
     }
@@ -120,7 +160,7 @@ class Placement {
     std::size_t voters = 0;
     std::size_t alive = 0;
     for (const Seat& seat : row.seats) {
-      if (seat.stage != Stage::voting && seat.stage != Stage::retiring) continue;
+      if (seat.gateway || (seat.stage != Stage::voting && seat.stage != Stage::retiring)) continue;
       const Host* host = host_of(seat);
       ++voters;
       if (host != nullptr && !host->dead) ++alive;
@@ -132,21 +172,18 @@ class Placement {
     Hosts kept;
     for (const Seat& seat : row.seats) {
       Host* host = host_of(seat);
-      if (host != nullptr && host->stays && seat.stage <= Stage::voting) kept.push_back(host);
+      if (host != nullptr && host->stays && seat.stage <= Stage::voting && !seat.gateway)
+        kept.push_back(host);
     }
     return kept;
   }
 
-  static Host* take_worst(Hosts& hosts) {
-    Host* worst = worst_of(hosts);
-    std::erase(hosts, worst);
-    return worst;
-  }
-
   template <class Fit>
   Host* best(Fit fit, const KeyspaceRow& row, const Hosts& beside) {
+    const Scale scale = scale_of(row);
     const auto rank = [&](const Host& host) {
-      return std::tuple(host.unsure, crowd(beside, host), host.witness, host.load, host.row->number);
+      return std::tuple(host.unsure, crowd(beside, host), host.witness, host.*scale, host.seats,
+                        host.row->number);
     };
     Host* found = nullptr;
     for (auto& [id, host] : hosts_) {
@@ -158,11 +195,12 @@ class Placement {
   }
 
   [[nodiscard]] bool is_free(const KeyspaceRow& row, const Host& host) const {
-    return atlas_->seat_at(row, host.row->id) == nullptr;
+    const Seat* seat = atlas_->seat_at(row, host.row->id);
+    return seat == nullptr || (seat->gateway && seat->stage == Stage::joining);
   }
 
-  static Move add(const KeyspaceRow& row, Host& host) {
-    ++host.load;
+  [[nodiscard]] Move add(const KeyspaceRow& row, Host& host) const {
+    host.*scale_of(row) += weight(row);
     ++host.incoming;
     return {.serial = row.serial, .as_of = row.version, .add_at = host.row->id};
   }
@@ -199,7 +237,7 @@ class Placement {
     Host* going = nullptr;  // of a voter
     for (const Seat& seat : row.seats) {
       Host* host = host_of(seat);
-      if (host == nullptr) continue;
+      if (host == nullptr || seat.gateway) continue;
       if (seat.stage == Stage::joining && (host->dead || !host->stays)) return retire(row, *host);
       if (seat.stage != Stage::voting || host->stays || has_the_last_state(*atlas_, row, seat.id)) continue;
       const auto urgency = [](const Host& each) { return std::pair(each.dead, each.row->duty); };
@@ -231,39 +269,80 @@ class Placement {
     Hosts kept = staying(row);
     const bool settled = kept.size() == wanted(row) && kept.size() == row.count(Stage::voting);
     if (!settled || std::ranges::any_of(kept, &Host::unsure)) return std::nullopt;
+    const Scale scale = scale_of(row);
+    const std::int64_t its = weight(row);
     for (Host* target : lightest_of_each_zone(row, kept)) {
       kept.push_back(target);
-      ++target->load;
-      Host* worst = worst_of(kept);
+      target->*scale += its;
+      Host* worst = worst_of(kept, scale);
       const bool spreads = crowd(kept, *worst) > crowd(kept, *target);
       const bool fills = worst->witness && !target->witness;
-      const bool evens = worst->load > target->load && row.serial != directory_serial;
-      --target->load;
+      target->*scale -= its;
       kept.pop_back();
+      // Each move lowers the sum of the squares of the loads, so they end. A shard's must be worth its copy.
+      const std::int64_t least_gap = is_shard(row) ? std::max(its + its / 4, worst->bytes / 20) : its;
+      const bool evens = worst->*scale - target->*scale > least_gap && row.serial != directory_serial;
       if (!spreads && !fills && !evens) continue;
       if (target->incoming >= most_incoming_for_balance) return std::nullopt;
-      --worst->load;
+      worst->*scale -= its;
       return add(row, *target);
     }
     return std::nullopt;
   }
 
+  // A dead gateway counts in no quorum, so it stays until its node is lost. A pinned keyspace has none.
+  std::optional<Move> seat_gateways(const KeyspaceRow& row) {
+    const bool are_wanted = row.gateways && !row.pinned;
+    std::size_t gateways = 0;
+    for (const Seat& seat : row.seats) {
+      const Host* host = seat.gateway && seat.stage == Stage::joining ? host_of(seat) : nullptr;
+      if (host != nullptr && (!are_wanted || !host->stays)) return retire(row, *host);
+      gateways += seat.gateway ? 1 : 0;
+    }
+    if (!are_wanted || gateways >= most_gateways || row.moving() || !has_quorum(row)) return std::nullopt;
+    for (const auto& [id, host] : hosts_) {
+      if (host.stays && !host.unsure && !host.witness && atlas_->seat_at(row, id) == nullptr)
+        return Move{.serial = row.serial, .as_of = row.version, .add_at = id, .gateway = true};
+    }
+    return std::nullopt;
+  }
+
+  // A node that is down keeps its share, and leads again when it is back.
+  std::optional<Move> share_leads(const KeyspaceRow& row) {
+    if (!is_shard(row) || row.moving()) return std::nullopt;
+    Host* now = nullptr;
+    Host* fewest = nullptr;
+    for (const Seat& seat : row.seats) {
+      Host* host = host_of(seat);
+      if (host == nullptr || !host->stays || host->witness || seat.stage != Stage::voting) continue;
+      if (seat.id == row.leads) now = host;
+      if (!host->unsure && (fewest == nullptr || host->leads < fewest->leads)) fewest = host;
+    }
+    if (fewest == nullptr || (now != nullptr && now->leads <= fewest->leads + 1)) return std::nullopt;
+    if (now != nullptr) --now->leads;
+    ++fewest->leads;
+    return Move{
+        .serial = row.serial, .as_of = row.version, .leads = atlas_->seat_at(row, fewest->row->id)->id};
+  }
+
   Hosts lightest_of_each_zone(const KeyspaceRow& row, const Hosts& beside) {
+    const Scale scale = scale_of(row);
     Hosts lightest(zones_, nullptr);
     for (auto& [id, host] : hosts_) {
       Host*& so_far = lightest[host.zone];
-      const bool lighter =
-          so_far == nullptr || std::pair(host.witness, host.load) < std::pair(so_far->witness, so_far->load);
+      const bool lighter = so_far == nullptr ||
+                           std::pair(host.witness, host.*scale) < std::pair(so_far->witness, so_far->*scale);
       if (host.stays && !host.unsure && lighter && is_free(row, host) && suits(row, host, beside))
         so_far = &host;
     }
     std::erase(lightest, nullptr);
-    std::ranges::stable_sort(lightest, {}, &Host::load);
+    std::ranges::stable_sort(lightest, {}, scale);
     return lightest;
   }
 
   const Atlas* atlas_;
   std::size_t active_;
+  std::int64_t usual_bytes_;
   std::size_t zones_ = 0;
   std::map<NodeId, Host> hosts_;
   std::map<Serial, Hosts> outgoing_;  // of keyspaces with too many seats, the worst first

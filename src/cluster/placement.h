@@ -1,5 +1,6 @@
 // Where seats go. A keyspace has its replicas in as many zones as it can, and the nodes have about equally
-// many.
+// many. Shards are weighed apart from other keyspaces: nodes have about equally many bytes of them, and lead
+// about equally many.
 //
 // A move is two steps. First a seat is added. When that one votes, the keyspace has one too many, and its
 // worst seat retires. So a move that gets stuck has cost nothing, and no step depends on the memory of an

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "cluster/shard_groups.h"
 #include "cluster/test_pool.h"
 
 namespace quorate::cluster {
@@ -31,13 +32,93 @@ TEST(Placement, ANewNodeTakesItsShareAndNoMoreMoves) {
   for (const auto& [id, row] : pool.atlas.nodes()) EXPECT_NEAR(pool.load(id), 123 / 4.0, 1);
 }
 
+void add_shard(TestPool& pool, std::uint64_t id, std::uint64_t bytes) {
+  pool.must(Create{
+      {.name = ShardGroup{directory_serial, id}.name(), .model = std::string(shard_model), .replicas = 3},
+      {},
+      bytes});
+}
+
+struct Share {
+  double mebibytes = 0;
+  int leads = 0;
+};
+std::map<NodeId, Share> shares_of(const Atlas& atlas) {
+  std::map<NodeId, Share> shares;
+  for (const auto& [id, row] : atlas.nodes()) shares[id] = {};
+  for (const auto& [serial, row] : atlas.keyspaces()) {
+    for (const Seat& seat : row.seats) {
+      shares[atlas.node_of(seat.id)].mebibytes += static_cast<double>(row.bytes >> 20U);
+      shares[atlas.node_of(seat.id)].leads += seat.id == row.leads ? 1 : 0;
+    }
+  }
+  return shares;
+}
+
 TEST(Placement, ThreeThousandShardsSpreadOverThreeHundredNodesAndStayThere) {
   TestPool pool("abc");
+  Rng rng(1);
   for (int n = 3; n < 200; ++n) pool.join(static_cast<char>('a' + n % 3));
-  for (int n = 0; n < 3000; ++n) pool.create("k" + std::to_string(n));
+  for (std::uint64_t n = 0; n < 3000; ++n) add_shard(pool, n, rng.between(64, 256) << 20U);
   for (int n = 200; n < 300; ++n) pool.join(static_cast<char>('a' + n % 3));
-  EXPECT_LE(pool.settle(), 3100) << "the newcomers' share is 3,000";
-  for (const auto& [id, row] : pool.atlas.nodes()) EXPECT_NEAR(pool.load(id), 30, 1);
+  EXPECT_LE(pool.settle(), 3300) << "the newcomers' share is 3,000";
+  for (const auto& [id, share] : shares_of(pool.atlas)) {
+    EXPECT_NEAR(share.mebibytes, 30 * 160, 320);
+    EXPECT_NEAR(share.leads, 10, 2);
+  }
+}
+
+TEST(Placement, ShardsMoveAwayFromThoseThatHaveGrown) {
+  TestPool pool("aaaaaa");
+  for (std::uint64_t n = 0; n < 24; ++n) add_shard(pool, n, 100U << 20U);
+  EXPECT_EQ(pool.settle(), 0);
+  for (const KeyspaceRow& row : pool.atlas.since(0).keyspaces) {
+    if (is_shard(row) && pool.atlas.seat_at(row, NodeId(1)) != nullptr)
+      pool.must(Amend{.serial = row.serial, .bytes = 300U << 20U});
+  }
+  EXPECT_GT(pool.settle(), 0);
+  for (const auto& [id, share] : shares_of(pool.atlas)) {
+    EXPECT_NEAR(share.mebibytes, 2400, 300);
+    EXPECT_NEAR(share.leads, 4, 1);
+  }
+}
+
+TEST(Placement, ShardsDoNotCrowdOtherKeyspacesOut) {
+  TestPool pool("aaaa");
+  add_shard(pool, 1, 1U << 30U);
+  for (int n = 0; n < 40; ++n) pool.create("k" + std::to_string(n));
+  pool.settle();
+  for (const auto& [id, row] : pool.atlas.nodes()) EXPECT_NEAR(pool.load(id), 32, 1);
+}
+
+TEST(Placement, EachOtherNodeGetsAGatewayWhichMayBecomeAVoter) {
+  TestPool pool("aaaaa");
+  const KeyspaceRow& row = pool.create("a");
+  const auto gateways = [&] { return std::ranges::count_if(row.seats, &Seat::gateway); };
+  pool.must(Amend{.serial = row.serial, .gateways = true});
+  pool.settle();
+  EXPECT_EQ(gateways(), 2);
+  EXPECT_FALSE(row.moving());
+  const std::uint64_t seats = pool.atlas.head().last_seat;
+  pool.must(Amend{.serial = row.serial, .replicas = 4});
+  pool.settle();
+  EXPECT_EQ(row.count(Stage::voting), 4U);
+  EXPECT_EQ(pool.atlas.head().last_seat, seats) << "the gateway has the data";
+  const std::set<NodeId> away{pool.atlas.node_of(std::ranges::find_if(row.seats, &Seat::gateway)->id)};
+  pool.settle({away, away, {}});
+  EXPECT_EQ(gateways(), 1);
+  pool.settle({away, away, away});
+  EXPECT_EQ(gateways(), 0);
+  pool.settle();
+  EXPECT_EQ(gateways(), 1);
+  pool.must(Amend{.serial = row.serial, .pinned = true});
+  pool.settle();
+  EXPECT_EQ(gateways(), 0);
+  pool.must(Amend{.serial = row.serial, .pinned = false});
+  pool.settle();
+  pool.must(Amend{.serial = row.serial, .gateways = false});
+  pool.settle();
+  EXPECT_EQ(row.seats.size(), 4U);
 }
 
 TEST(Placement, AnyPoolComesToRest) {

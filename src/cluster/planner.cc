@@ -19,7 +19,9 @@ void Planner::look() {
   planned_ = atlas.version();
   health_ = std::move(health);
   for (const Move& move : plan(atlas, health_)) {
-    const std::string what = move.add_at
+    const std::string what = move.leads     ? "is to be led by " + site_->name_of(atlas.node_of(move.leads))
+                             : move.gateway ? "gets a gateway at " + site_->name_of(move.add_at)
+                             : move.add_at
                                  ? "gets a replica at " + site_->name_of(move.add_at)
                                  : "gives up its replica at " + site_->name_of(atlas.node_of(move.retire));
     site_->say(node::Tap::Level::info, "keyspace " + atlas.keyspace(move.serial)->spec.name + " " + what);

@@ -189,9 +189,8 @@ void Pool::follow_atlas(Version before) {
     site_.node.seat_by(*this);
     pulse_.follow_atlas();
   }
-  for (const auto& [serial, keyspace] : site_.open) {
-    const KeyspaceRow* row = atlas().keyspace(serial);
-    if (row != nullptr && row->version > before) steward_.look_at(serial);
+  for (const KeyspaceRow* row : atlas().changed_since(before)) {
+    if (site_.open.contains(row->serial)) steward_.look_at(row->serial);
   }
   if (before == 0) site_.set_timer(Timer::tend, between_tendings);
   site_.settle_soon();
@@ -212,7 +211,8 @@ void Pool::settle() {
     }
   }
   const bool news = std::exchange(settled_, atlas().version()) != atlas().version();
-  if ((moved || news) && site_.listener != nullptr) site_.listener->changed();
+  if ((std::exchange(site_.has_news, false) || moved || news) && site_.listener != nullptr)
+    site_.listener->changed();
   founding_.finish({});
   calls_.finish();
   describe_self();
@@ -254,6 +254,7 @@ void Pool::tend() {
   steward_.adopt_files();
   hosting_.tend();
   planner_.look();
+  roles_.tend();
   sleep_.tend();
   survey_.tend();
   while (!until_files_.empty() && until_files_.front().first <= site_.now()) {

@@ -15,6 +15,7 @@
 #include "cluster/hosting.h"
 #include "cluster/planner.h"
 #include "cluster/pulse.h"
+#include "cluster/roles.h"
 #include "cluster/router.h"
 #include "cluster/site.h"
 #include "cluster/sleep.h"
@@ -38,6 +39,10 @@ class Pool final : public node::Group, private node::Seating {
   [[nodiscard]] const Pulse& pulse() const { return pulse_; }
   // The one here, or null.
   [[nodiscard]] node::Keyspace* replica(Serial serial) const { return site_.replica(serial); }
+  // Whether a seat of this node has the data to serve clients, and is not about to be cut off.
+  [[nodiscard]] bool may_serve(const Seat& seat) const {
+    return seat.stage == Stage::voting || (seat.stage == Stage::joining && roles_.caught_up(seat.id));
+  }
 
   // Each `done` is called once. None of these may be called from within a keyspace.
   // The pool is there, with the keyspaces of this node's file, and the atlas shows every change that was done
@@ -85,6 +90,7 @@ class Pool final : public node::Group, private node::Seating {
   Hosting hosting_{site_, calls_};
   Steward steward_{site_, calls_, pulse_};
   Planner planner_{site_, calls_, pulse_};
+  Roles roles_{site_, pulse_};
   Sleep sleep_{site_, pulse_};
   Survey survey_{site_, pulse_, hosting_};
   Router router_{site_, pulse_};

@@ -49,11 +49,14 @@ NodeId Router::choose(Open& open) const {
     if (seat.stage == Stage::voting && !at_a_witness(site_->atlas, seat.id))
       nodes.push_back(site_->atlas.node_of(seat.id));
   }
-  const auto rank = [this, now = site_->now()](NodeId node) {
+  // A follower would only pass a command on.
+  const NodeId leader = row->seat(row->leads) != nullptr ? site_->atlas.node_of(row->leads) : NodeId();
+  const bool command = open.route.kind == Asked::Kind::command;
+  const auto rank = [this, leader, command, now = site_->now()](NodeId node) {
     const auto cut = cut_off_.find(node);
     const bool doubted =
         node != site_->self() && (!pulse_->alive(node) || (cut != cut_off_.end() && now < cut->second));
-    return std::tuple(doubted, node != site_->self());
+    return std::tuple(doubted, command && node != leader, node != site_->self(), node != leader);
   };
   std::ranges::stable_sort(nodes, {}, rank);
   const auto sure = static_cast<std::size_t>(

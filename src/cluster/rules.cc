@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "cluster/placement.h"
+#include "cluster/shard_groups.h"
 #include "cluster/witnesses.h"
 #include "core/id_text.h"
 
@@ -71,6 +72,7 @@ class Rules {
     if (const auto* other = at_port(spec.port))
       return refuse("keyspace '{}' has port {}", other->spec.name, spec.port);
     KeyspaceRow& row = add(std::move(spec));
+    row.bytes = create.bytes;
     for (const NodeId node :
          place(*atlas_, row.spec.replicas, {create.avoid.begin(), create.avoid.end()}, row)) {
       row.founders.push_back(new_seat(node));
@@ -114,6 +116,8 @@ class Rules {
   Ruled operator()(const Amend& amend) {
     return edit(amend.serial, [&](KeyspaceRow& row) -> Ruled {
       row.pinned = amend.pinned.value_or(row.pinned);
+      row.gateways = amend.gateways.value_or(row.gateways);
+      row.bytes = amend.bytes.value_or(row.bytes);
       if (amend.replicas) {
         if (row.pinned) return refuse("keyspace '{}' is pinned to its members: add --movable", row.spec.name);
         if (auto fits = check_replicas(row, *amend.replicas); !fits) return fits;
@@ -139,9 +143,13 @@ class Rules {
       if (move.retire && has_the_last_state(*atlas_, row, move.retire))
         return refuse("only witnesses would be left");
       if (move.retire) advance(row, {move.retire, Stage::retiring});
+      if (move.leads) row.leads = move.leads;
       if (move.add_at.none()) return {};
       const NodeRow* node = atlas_->node(move.add_at);
-      if (node == nullptr || node->duty != Duty::active || atlas_->seat_at(row, move.add_at) != nullptr)
+      const Seat* there = atlas_->seat_at(row, move.add_at);
+      const bool promotes =
+          there != nullptr && there->gateway && there->stage == Stage::joining && !move.gateway;
+      if (node == nullptr || node->duty != Duty::active || (there != nullptr && !promotes))
         return refuse("that node can not take a seat");
       const auto witnesses = std::ranges::count_if(row.seats, [&](const Seat& seat) {
         const NodeRow* its = atlas_->node(atlas_->node_of(seat.id));
@@ -150,9 +158,11 @@ class Rules {
       // One more than it keeps, since a witness that is dead gets its successor first.
       const std::size_t most = most_witnesses(row, row.spec.replicas);
       const std::size_t for_now = move.retire || most == 0 ? most : most + 1;
-      if (is_witness(node) && (!follows(*node, row) || std::cmp_greater_equal(witnesses, for_now)))
+      if (is_witness(node) &&
+          (move.gateway || !follows(*node, row) || std::cmp_greater_equal(witnesses, for_now)))
         return refuse("that node is a witness, and the keyspace can take none");
-      row.seats.push_back({new_seat(move.add_at), Stage::joining});
+      if (promotes) std::ranges::find(row.seats, there->id, &Seat::id)->gateway = false;
+      if (!promotes) row.seats.push_back({new_seat(move.add_at), Stage::joining, move.gateway});
       return {};
     });
   }
@@ -333,6 +343,7 @@ class Rules {
     const auto seat = std::ranges::find(row.seats, to.id, &Seat::id);
     if (seat == row.seats.end() || to.stage > Stage::gone) return;
     seat->stage = std::max(seat->stage, to.stage);
+    if (to.stage == Stage::voting) seat->gateway = false;  // an operator has promoted it
     if (seat->stage == Stage::gone && atlas_->is_seat(to.id)) row.seats.erase(seat);
   }
 

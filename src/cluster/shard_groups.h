@@ -13,6 +13,8 @@ namespace quorate::cluster {
 inline constexpr std::string_view shard_model = "shard";
 inline constexpr std::string_view shard_prefix = "_shard-";
 
+[[nodiscard]] inline bool is_shard(const KeyspaceRow& row) { return row.spec.model == shard_model; }
+
 struct ShardGroup {
   Serial keyspace = 0;
   std::uint64_t id = 0;

@@ -53,6 +53,7 @@ struct Site {
   Listener* listener = nullptr;
   bool settles_soon = false;
   Duration round_trip{};  // to the farthest node, as the pulse has measured it; 0 unless the pool adapts
+  bool has_news = false;  // for the listener, beside the atlas and the open replicas
 };
 
 }  // namespace quorate::cluster

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/rules.h"
+#include "cluster/shard_groups.h"
 #include "core/codec.h"
 #include "core/id_text.h"
 #include "core/node_info.h"
@@ -87,9 +88,16 @@ bool Steward::report(const KeyspaceRow& row, const node::Keyspace& keyspace, con
 // Any seat that is on its way, by chance: one change may be refused until another is done.
 bool Steward::change_members(const KeyspaceRow& row, node::Keyspace& keyspace,
                              const std::vector<Member>& base) {
+  // An operator's move of a shard names both seats at once. The old one stays until the new one votes.
+  const auto lives = [&](const Seat& seat) { return pulse_->alive(site_->atlas.node_of(seat.id)); };
+  const bool awaits_heir = is_shard(row) && std::ranges::any_of(row.seats, [&](const Seat& seat) {
+                             return seat.stage == Stage::joining && lives(seat);
+                           });
   std::vector<Seat> moving;
   std::ranges::copy_if(row.seats, std::back_inserter(moving), [&](const Seat& seat) {
     const bool is_member = std::ranges::count(base, seat.id, &Member::id) != 0;
+    if (awaits_heir && is_member && seat.stage == Stage::retiring && lives(seat)) return false;
+    if (seat.gateway && seat.stage == Stage::joining) return !is_member;
     if (site_->atlas.is_seat(seat.id)) return seat.stage == Stage::joining || seat.stage == Stage::retiring;
     return is_member && (seat.stage == Stage::retiring || (seat.stage == Stage::joining && !row.pinned));
   });

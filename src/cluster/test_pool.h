@@ -52,8 +52,10 @@ struct TestPool {
     const Delta all = atlas.since(0);
     for (const KeyspaceRow& row : all.keyspaces) {
       Report report{row.serial};
-      for (const Seat& seat : row.seats)
+      for (const Seat& seat : row.seats) {
+        if (seat.gateway && seat.stage == Stage::joining) continue;
         report.seats.push_back({seat.id, seat.stage <= Stage::voting ? Stage::voting : Stage::gone});
+      }
       must(report);
     }
   }

@@ -66,6 +66,8 @@ class Sweep {
     for (const FaultKind kind : result.struck.kinds()) sum_.struck.add(kind);
     sum_.orphans += result.orphans;
     sum_.orphaned_for = std::max(sum_.orphaned_for, result.orphaned_for);
+    if (!result.shares.empty() && seeds_.first == seeds_.last)
+      fmt::print("shards at rest: {}\n", result.shares);
     if (result.ok()) return;
     ++failed_;
     fmt::print("FAILED {} at {} ms: {} | quorate sim pool{} --seeds {} --verbose\n", result.property,
@@ -105,6 +107,8 @@ int pool_main(std::vector<std::string> args, const std::function<bool(CLI::App&)
       ->check(CLI::Range(1, 900));
   app.add_option("--keyspaces", options.keyspaces, "keyspaces at the start (a few, by the seed)")
       ->check(CLI::Range(1, 5000));
+  app.add_option("--shards", options.shards, "shards of unequal sizes, which must come to be even (none)")
+      ->check(CLI::Range(1, 4096));
   app.add_option("--protocol", options.protocol, "of all keyspaces (by the seed)")
       ->check(CLI::IsMember(protocols));
   app.add_option("--seconds", seconds, "for so long operators and faults are at work (25)")
@@ -143,6 +147,7 @@ int pool_main(std::vector<std::string> args, const std::function<bool(CLI::App&)
   if (options.storm != Options().storm) same += fmt::format(" --seconds {}", seconds);
   if (options.nodes != 0) same += fmt::format(" --nodes {}", options.nodes);
   if (options.keyspaces != 0) same += fmt::format(" --keyspaces {}", options.keyspaces);
+  if (options.shards != 0) same += fmt::format(" --shards {}", options.shards);
   if (!options.protocol.empty()) same += " --protocol " + options.protocol;
   const auto own = portion.of(*seeds);
   return own ? Sweep(options, *own, same).run(verbose ? 1 : jobs, keeps_going) : portion.empty();

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "cluster/admission.h"
+#include "cluster/shard_groups.h"
 #include "sim/kernel/draw.h"
 
 namespace quorate::sim::pool {
@@ -18,25 +19,42 @@ const auto& any_row(const Rows& rows, Rng& rng) {
   return std::next(rows.begin(), static_cast<std::ptrdiff_t>(rng.below(rows.size())))->second;
 }
 
+std::uint64_t draw_bytes(Rng& rng) { return rng.between(largest_shard / 4, largest_shard); }
+
 }  // namespace
 
 // Two may found it at once.
 void Operators::start() {
   to_join_ = scene_->plot.nodes - scene_->plot.founders;
-  to_create_ = scene_->plot.keyspaces;
+  to_create_ = scene_->plot.keyspaces + scene_->options.shards;
+  const bool sharded = scene_->options.shards != 0;
   for (std::uint32_t n = 0; n < to_join_; ++n) {
-    scene_->in(scene_->rng.between(1s, 3s), [this] { join(scene_->add_machine(), [this] { --to_join_; }); });
+    const Duration late = sharded && 3 * n < scene_->plot.nodes ? 7s : 0s;
+    scene_->in(late + scene_->rng.between(1s, 3s),
+               [this] { join(scene_->add_machine(), [this] { --to_join_; }); });
   }
-  for (std::uint32_t n = 0; n < to_create_; ++n)
-    scene_->in(scene_->rng.between(1s, 4s), [this] { set_up(); });
+  for (std::uint32_t n = 0; n < scene_->plot.keyspaces; ++n)
+    scene_->in(scene_->rng.between(1s, 4s), [this] { set_up(false); });
+  for (std::uint32_t n = 0; n < scene_->options.shards; ++n)
+    scene_->in(scene_->rng.between(4s, 7s), [this] { set_up(true); });
+  if (sharded) ++to_create_, scene_->in(3s, [this] { ask_for_gateways(); });
   scene_->in(3s, [this] { act(); });
 }
 
-void Operators::set_up() {
-  create([this](bool created) {
+void Operators::set_up(bool shard) {
+  create(shard, [this, shard](bool created) {
     if (created) return void(--to_create_);
-    scene_->in(300ms, [this] { set_up(); });
+    scene_->in(300ms, [this, shard] { set_up(shard); });
   });
+}
+
+void Operators::ask_for_gateways() {
+  const cluster::Atlas* atlas = scene_->newest_atlas();
+  const cluster::KeyspaceRow* file = atlas != nullptr ? atlas->keyspace_named(file_keyspace) : nullptr;
+  const auto again = [this] { scene_->in(300ms, [this] { ask_for_gateways(); }); };
+  if (file == nullptr) return again();
+  ask("gateways", cluster::Amend{.serial = file->serial, .gateways = true},
+      [this, again](const Outcome& outcome, Resident&) { outcome ? void(--to_create_) : again(); });
 }
 
 void Operators::ask(const std::string& what, cluster::Change change,
@@ -74,12 +92,16 @@ std::uint32_t Operators::draw_replicas() {
 }
 
 // Each name is asked for once. So a refusal that it exists tells of a command that ran twice.
-void Operators::create(std::function<void(bool)> then) {
-  const std::string name = fmt::format("k{}", keyspaces_.size());
+void Operators::create(bool shard, std::function<void(bool)> then) {
+  // The shards of a keyspace that is not there would be dropped. The directory always is.
+  const std::string name = shard ? cluster::ShardGroup{cluster::directory_serial, keyspaces_.size()}.name()
+                                 : fmt::format("k{}", keyspaces_.size());
   keyspaces_[name] = Fate::unknown;
-  const cluster::Spec spec{
-      .name = name, .protocol = scene_->one_of(scene_->plot.protocols), .replicas = draw_replicas()};
-  ask("create " + name, cluster::Create{spec},
+  const cluster::Spec spec{.name = name,
+                           .model = std::string(shard ? cluster::shard_model : ""),
+                           .protocol = scene_->one_of(scene_->plot.protocols),
+                           .replicas = draw_replicas()};
+  ask("create " + name, cluster::Create{spec, {}, shard ? draw_bytes(scene_->rng) : 0},
       [this, name, then = std::move(then)](const Outcome& outcome, Resident& at) {
         if (outcome) ++scene_->result.keyspaces;
         if (!outcome && outcome.error().words.contains("already"))
@@ -109,7 +131,9 @@ void Operators::drop(const cluster::KeyspaceRow& row) {
 void Operators::amend(const cluster::KeyspaceRow& row) {
   if (row.serial == cluster::directory_serial) return;
   cluster::Amend amend{row.serial};
-  if (scene_->rng.chance(0.5)) {
+  if (is_shard(row) && scene_->rng.chance(0.5)) {
+    amend.bytes = draw_bytes(scene_->rng);
+  } else if (scene_->rng.chance(0.5)) {
     amend.replicas = draw_replicas();
   } else if (row.pinned) {
     amend.pinned = false;
@@ -146,7 +170,7 @@ void Operators::act() {
   switch (rng.below(8)) {
     case 0: return join(scene_->add_machine(), [] {});
     case 1:
-    case 2: return create([](bool) {});
+    case 2: return create(false, [](bool) {});
     case 3: return drop(any_row(atlas.keyspaces(), rng));
     case 4:
     case 5: return amend(any_row(atlas.keyspaces(), rng));

@@ -30,11 +30,12 @@ class Operators {
   using Outcome = std::expected<void, cluster::Refusal>;
   enum class Fate : std::uint8_t { unknown, there, absent };
 
-  void set_up();
+  void set_up(bool shard);
+  void ask_for_gateways();
   void act();
   void ask(const std::string& what, cluster::Change change,
            std::function<void(const Outcome&, Resident&)> then);
-  void create(std::function<void(bool)> then);
+  void create(bool shard, std::function<void(bool)> then);
   void drop(const cluster::KeyspaceRow& row);
   void amend(const cluster::KeyspaceRow& row);
   void set_duty(const cluster::NodeRow& row);

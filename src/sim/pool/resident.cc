@@ -112,7 +112,7 @@ void Resident::configure(node::Config& config) {
     of_pool.files.push_back({{.name = file_keyspace, .protocol = plot.protocols.front()}, plot.pinned});
   }
   config.tend_interval = 500ms;
-  config.log_bytes = plot.large ? 2U << 20U : 64U << 10U;
+  config.log_bytes = (plot.large ? 8 : 4) * plot.segment_bytes;
   config.recall = cluster::Pool::recall(of_pool);
   config.groups.push_back(
       {cluster::Pool::group, [this, of_pool](node::Node& node, KeyspaceId group, const Recovered& kept) {

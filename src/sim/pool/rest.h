@@ -12,5 +12,6 @@ namespace quorate::sim::pool {
 
 // At rest each replica has all that was acknowledged, and knows who was removed.
 void judge_final_states(Scene& scene);
+[[nodiscard]] std::string shares_in_words(const cluster::Atlas& atlas);  // of shards
 
 }  // namespace quorate::sim::pool

@@ -97,6 +97,7 @@ class Run {
     if (const auto flaw = operators_.flaw_in(*scene_.newest_atlas()))
       scene_.kernel.verdict.fail("operators", *flaw);
     judge_final_states(scene_);
+    if (scene_.options.shards != 0) scene_.result.shares = shares_in_words(*scene_.newest_atlas());
   }
 
   Scene scene_;

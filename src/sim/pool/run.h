@@ -21,6 +21,9 @@ struct Options {
   FaultSet faults = known_faults();
   Duration storm = 25s;                         // for so long operators and faults are at work
   std::function<void(const std::string&)> say;  // hears what nodes and operators do
+  // Groups of unequal sizes that the pool takes for shards of the file's keyspace, which then has gateways.
+  // A third of the nodes joins after them.
+  std::uint32_t shards = 0;
 };
 
 struct Result {
@@ -40,6 +43,7 @@ struct Result {
   std::uint64_t doubted = 0;       // times that a deposed leader was asked for reads
   std::uint64_t owed = 0;          // requests that no fault could have excused
   FaultSet struck;
+  std::string shares;  // of shards at rest, in words
 
   [[nodiscard]] bool ok() const { return property.empty(); }
 };

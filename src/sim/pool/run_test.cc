@@ -27,6 +27,17 @@ TEST(PoolRun, SeedsPassAndMoveReplicas) {
   EXPECT_GT(sum.struck.kinds().size(), 30U);
 }
 
+TEST(PoolRun, ShardsAndTheirLeadersComeToBeEvenBesideGateways) {
+  Options options;
+  options.keyspaces = 1;
+  options.shards = 12;
+  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+    const Result result = run(options, seed);
+    EXPECT_TRUE(result.ok()) << "seed " << seed << ": " << result.property << ": " << result.failure;
+    EXPECT_NE(result.shares, "");
+  }
+}
+
 TEST(PoolRun, IsTheSameEachTime) { EXPECT_EQ(run({}, 3).hash, run({}, 3).hash); }
 
 }  // namespace

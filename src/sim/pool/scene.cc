@@ -14,7 +14,8 @@ Plot Plot::draw(const Options& options, Rng& rng) {
     return static_cast<std::uint32_t>(rng.between(low, high));
   };
   Plot plot;
-  plot.large = options.nodes > 20 || options.keyspaces > 50;
+  plot.large = options.nodes > 20 || options.keyspaces + options.shards > 50;
+  plot.segment_bytes = plot.large ? (256U + options.shards / 2) << 10U : 16U << 10U;
   plot.sturdy = plot.large || rng.chance(0.7);
   plot.founders = plot.sturdy ? (rng.chance(0.8) ? 3 : 5) : between(1, 4);
   if (options.nodes != 0 && options.nodes < 5) {
@@ -80,8 +81,7 @@ void Scene::say(const std::string& words) const {
 Resident& Scene::add_machine() {
   const Instant shown(rng.between(1s, 1h));
   const Clock clock(shown, static_cast<std::int64_t>(rng.below(2 * most_drift_ppm + 1)) - most_drift_ppm);
-  const FaultyDrive::Settings drive{.segment_bytes = plot.large ? 256U << 10U : 16U << 10U,
-                                    .reread_every = 32};
+  const FaultyDrive::Settings drive{.segment_bytes = plot.segment_bytes, .reread_every = 32};
   Machine& machine = kernel.add(rng.fork(), clock, std::make_unique<FaultyDrive>(drive));
   ++result.nodes;
   return *residents.emplace_back(std::make_unique<Resident>(*this, machine));

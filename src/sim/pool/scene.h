@@ -20,6 +20,7 @@ namespace quorate::sim::pool {
 inline constexpr const char* file_keyspace = "default";
 // Clocks run at most so much fast or slow: any two differ by less than leases allow.
 inline constexpr std::int64_t most_drift_ppm = 4900;
+inline constexpr std::uint64_t largest_shard = 256U << 20U;
 
 using Flaw = std::optional<std::string>;
 
@@ -36,6 +37,7 @@ struct Plot {
   bool sturdy =
       false;  // every keyspace has three replicas or more, so one machine may lose its data for good
   bool large = false;
+  std::uint64_t segment_bytes = 0;  // of a log. Each segment begins with the atlas
   std::uint64_t flush_after_entries = 0;
   Duration rebuild_after{};
 };
