@@ -67,7 +67,9 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
     return verifiable_log_in_use(node_);
   }
   [[nodiscard]] Head head() const override {
-    return {keyspace_.self(), keyspace_.leader(), keyspace_.epoch(), keyspace_.learner()};
+    // A seat that serves as a learner is a gateway. It has caught up, and is as ready as a voter.
+    return {keyspace_.self(), keyspace_.leader(), keyspace_.epoch(),
+            keyspace_.learner() && !keyspace_.seated()};
   }
   void defragment(std::function<void(storage::IoResult<void>)> done) override {
     keyspace_.checkpoint();  // what was just deleted is to be given back too

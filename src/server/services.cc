@@ -174,7 +174,8 @@ void Services::changed() {
   if (!std::exchange(marked_, true)) joining::mark_as_pooled(config_.data);
   forget_dropped();
   for (const auto& [serial, row] : pool_->atlas().keyspaces()) {
-    if (serial == cluster::directory_serial || cluster::ShardGroup::of(row.spec)) continue;
+    if (is_shard(row) && !disk_watch_) disk_watch_.emplace(node_, *pool_).look();
+    if (serial == cluster::directory_serial || is_shard(row)) continue;
     follow(row);
     tend_agent(entrances_.at(key_of(row)));
   }
@@ -186,16 +187,14 @@ void Services::tend_agent(Entrance& its) {
     its.agent = start_agent(node_, config_, *its.door);
 }
 
-// A replica serves while it votes. Before that it may lack the data, and after that it is about to be cut
-// off.
 void Services::follow(const cluster::KeyspaceRow& row) {
   Entrance& its = entrance(key_of(row), row.spec.name);
   runtime::Keyspace* replica = pool_->replica(row.serial);
   const cluster::Seat* seat = replica != nullptr ? row.seat(replica->self()) : nullptr;
   if (its.serving && seat != nullptr && seat->stage >= cluster::Stage::retiring) stop(*its.serving, nullptr);
   const bool binds_itself = its.serving && !its.serving->stopping && !its.serving->config;
-  const bool begins = !its.serving && seat != nullptr && seat->stage == cluster::Stage::voting &&
-                      replica->seated() && !config_.site.witness;
+  const bool begins = !its.serving && seat != nullptr && pool_->may_serve(*seat) && replica->seated() &&
+                      !config_.site.witness;
   const bool renewed = std::exchange(its.settings, row.spec.settings) != row.spec.settings;
   if (binds_itself || (!renewed && (its.refused || (its.door->is_open() && !begins)))) return;
   its.agent.reset();
@@ -275,6 +274,7 @@ void Services::forget_dropped() {
 void Services::shutdown(std::function<void()> done) {
   ending_ = true;
   vigil_.reset();
+  disk_watch_.reset();
   const auto all = when_all(node_.context(), std::move(done));
   for (auto& [key, its] : entrances_) {
     its.agent.reset();

@@ -16,6 +16,7 @@
 #include "server/pool/vigil.h"
 #include "server/replicas.h"
 #include "server/service.h"
+#include "server/shard/disk_watch.h"
 
 namespace quorate::server {
 
@@ -83,7 +84,8 @@ class Services final : private cluster::Listener {
   std::unique_ptr<Admin> admin_;
   std::map<Key, Entrance> entrances_;
   std::optional<Vigil> vigil_;
-  std::size_t turn_ = 0;  // of the nodes that clients are relayed to
+  std::optional<DiskWatch> disk_watch_;  // once there are shards
+  std::size_t turn_ = 0;                 // of the nodes that clients are relayed to
   bool marked_ = false;
   bool ending_ = false;
 };

@@ -1,6 +1,6 @@
 quorate_library(shard
   SOURCES
-    clerk.cc gateway.cc history.cc keeper.cc party.cc plan.cc reach.cc reads.cc reshaper.cc rights.cc sequencer.cc
+    clerk.cc export.cc gateway.cc history.cc keeper.cc party.cc plan.cc reach.cc reads.cc reshaper.cc rights.cc sequencer.cc
     shard_model.cc shard_queries.cc transactions.cc watches.cc
     line.cc own_keys.cc
   DEPENDS quorate_etcd_model)

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/codec.h"
+#include "models/etcd/watch_hub.h"
 #include "shard/shard_model.h"
 
 namespace quorate::shard {
@@ -38,7 +39,9 @@ Result too_busy() {
 }  // namespace
 
 void Gateway::changed() {
-  if (reach_.root.sharded()) watches().changed();
+  etcd::WatchHub& hub = watches();
+  if (has_watchers_) watches_.changed();
+  if (std::exchange(gave_watchers_, false) && !has_watchers_) static_cast<etcd::Hub&>(hub).wake_lagging();
   keeper_.changed();
   transactions_.line().stir();
 }
@@ -48,10 +51,17 @@ void Gateway::tend() {
   transactions_.tend();
 }
 
-Watches& Gateway::watches() {
-  if (!std::exchange(has_watchers_, true))
-    watches_.take_over(reach_.host.model().move_watchers(reach_.root.since()));
-  return watches_;
+etcd::WatchHub& Gateway::watches() {
+  etcd::EtcdModel& model = reach_.host.model();
+  if (reach_.root.sharded()) {
+    if (!std::exchange(has_watchers_, true)) watches_.take_over(model.move_watchers(reach_.root.since()));
+    return watches_;
+  }
+  if (std::exchange(has_watchers_, false)) {
+    static_cast<etcd::Hub&>(model.watches()).move_in(watches_.move_out());
+    gave_watchers_ = true;
+  }
+  return model.watches();
 }
 
 // ---- Commands.
@@ -95,6 +105,7 @@ Future<Result> Gateway::propose(Bytes command) {
 Future<Result> Gateway::await_sweeps(Result compacted, Revision revision) {
   const Instant deadline = reach_.host.now() + 15 * reach_.settings.timeout;
   for (std::string from; true;) {
+    if (!reach_.root.sharded()) co_return compacted;
     const Shard shard = reach_.root.shard_of(from);
     Reply reply = co_await reach_.force(shard.id, revision, reach_.deadline());
     while (reply.standing.sweeping) {
@@ -146,6 +157,11 @@ Future<Result> Gateway::write(Writing write) {
     if (!ties.empty()) {
       Result judged = co_await vouch(write, ties);
       if (judged.error != Error::none) co_return judged;
+    }
+    if (!reach_.root.sharded()) {
+      Result result = co_await propose(etcd::on_behalf(write.who.caller(), write.command));
+      if (result.error != Error::sharded) co_return result;
+      continue;
     }
     Future<Clerk::Written> writing =
         op == Op::put ? clerk_.write(reach_.root.shard_of(etcd::Put::parse(request)->key).id, write, ties)
@@ -200,10 +216,12 @@ Future<Or<std::vector<std::string>>> Gateway::lease_keys(Who who, LeaseId lease)
 
 // ---- Operators.
 
-Future<std::string> Gateway::await_rest() {
+Future<std::string> Gateway::await_rest(bool until_purged) {
   const Host::Answer fresh = co_await reach_.host.refresh();
   if (!fresh) co_return "the keyspace has no leader";
-  for (const Instant deadline = reach_.host.now() + 4 * reach_.settings.timeout; reach_.root.reshape();) {
+  for (const Instant deadline = reach_.host.now() + 4 * reach_.settings.timeout;
+       reach_.root.reshape() || reach_.root.purging();) {
+    if (!reach_.root.reshape() && !until_purged) break;
     if (reach_.host.now() >= deadline)
       co_return "shards are being split or merged: try again when that is over";
     co_await reach_.host.after(20ms);
@@ -235,12 +253,21 @@ Future<std::string> Gateway::split(std::vector<std::string> keys) {
 }
 
 Future<std::string> Gateway::merge(std::string key) {
-  std::string objection = co_await await_rest();
+  std::string objection = co_await await_rest(true);
   if (!objection.empty()) co_return objection;
   const auto shards = reach_.root.shards({{}, key + '\0'});
   if (shards.size() < 2 || shards.back()->span.begin != key)
     co_return "no shard begins with that key: `quorate shard list` shows them";
-  BeginReshape begin{.sources = {shards[shards.size() - 2]->id, shards.back()->id}};
+  BeginReshape begin = keeper_.merge_of(*shards[shards.size() - 2], *shards.back());
+  objection = co_await reshaper_.reshape(std::move(begin));
+  co_return objection;
+}
+
+Future<std::string> Gateway::bring_home() {
+  std::string objection = co_await await_rest(true);
+  if (!objection.empty() || !reach_.root.sharded()) co_return objection;
+  BeginReshape begin{.home = true};
+  for (const Shard* shard : reach_.root.shards()) begin.sources.push_back(shard->id);
   objection = co_await reshaper_.reshape(std::move(begin));
   co_return objection;
 }

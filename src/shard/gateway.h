@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "shard/export.h"
 #include "shard/keeper.h"
 #include "shard/transactions.h"
 #include "shard/watches.h"
@@ -23,10 +24,12 @@ class Gateway {
     transactions_.line().close();
   }
 
-  // Once the keyspace is sharded.
+  [[nodiscard]] etcd::WatchHub& watches();  // the model's or the shards', with all watchers
+
+  // Once the keyspace is sharded. What is open when the keys go home is carried out there.
   Future<Result> execute(Bytes command);  // any of etcd's model
   [[nodiscard]] Reads& reads() { return reads_; }
-  [[nodiscard]] Watches& watches();
+  Future<Or<std::shared_ptr<Export>>> begin_export() { return Export::begin(reach_); }
   // The keys of a lease, or of all, if the caller may read them.
   Future<Or<std::vector<std::string>>> lease_keys(Who who, LeaseId lease);
   [[nodiscard]] bool restricts(const Who& who) const { return rights_.restricts(who); }
@@ -38,6 +41,7 @@ class Gateway {
   // For operators. Each gives the reason why it was not done, or nothing.
   Future<std::string> split(std::vector<std::string> keys);  // none: an unsharded keyspace gets one shard
   Future<std::string> merge(std::string key);  // the shard that begins with it, and the one before
+  Future<std::string> bring_home();            // the keys of all shards, to the first group
   struct Listed {
     Shard shard{};
     Standing standing{};
@@ -51,7 +55,7 @@ class Gateway {
   Future<Result> vouch(Writing& write, const std::vector<Tie>& ties);
   Future<Result> propose(Bytes command);
   Future<Result> await_sweeps(Result compacted, Revision revision);
-  Future<std::string> await_rest();
+  Future<std::string> await_rest(bool until_purged = false);
 
   Reach reach_;
   Reads reads_{reach_};
@@ -61,7 +65,8 @@ class Gateway {
   Watches watches_{reach_};
   Reshaper reshaper_{reach_};
   Keeper keeper_{reach_, reshaper_};
-  bool has_watchers_ = false;  // those of the model
+  bool has_watchers_ = false;   // those of the model
+  bool gave_watchers_ = false;  // back, and they were not woken yet
 };
 
 }  // namespace quorate::shard

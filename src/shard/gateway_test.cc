@@ -128,6 +128,17 @@ class Shards : public ::testing::Test {
     for (const auto& key : {one, other}) *txn.add_success()->mutable_request_put() = put_of(key, "v");
     return command_of(etcd::Op::txn, txn);
   }
+  // As text, to compare. `between` is called after each part.
+  std::vector<std::string> history_in(Export& exported, const std::function<void()>& between = [] {}) {
+    std::vector<std::string> all;
+    for (bool last = false; !last; between()) {
+      const auto part = world->await(exported.next());
+      if (!part) return {part.error().body.str()};
+      for (const Event& event : part->events) all.push_back(codec::encode(event).str());
+      last = part->last;
+    }
+    return all;
+  }
   void compare_with_one_group(std::uint64_t seed);
 
   std::unique_ptr<World> world;
@@ -157,6 +168,9 @@ void Shards::compare_with_one_group(std::uint64_t seed) {
           world->await(shards.size() > 4 ? node().gateway->merge(shards[1 + dice.rng.below(4)]->span.begin)
                                          : node().gateway->split({dice.key(), dice.key(), dice.key()})),
           "");
+    } else if (kind == 4 && seed % 2 == 0) {
+      ASSERT_EQ(world->await(node().gateway->bring_home()), "");
+      ASSERT_FALSE(node().root().sharded());
     } else if (kind < 10) {
       write(kind < 8 ? grant_of(dice.lease(), 9999) : revocation_of(dice.lease()), pb::LeaseGrantResponse());
     } else if (kind < 12) {
@@ -185,11 +199,15 @@ void Shards::compare_with_one_group(std::uint64_t seed) {
     ASSERT_EQ(std::exchange(our_events, {}), std::exchange(their_events, {}))
         << "seed " << seed << ", step " << step;
   }
-  const auto state = world->await(node().gateway->reads().gather());
-  ASSERT_TRUE(state);
-  EXPECT_EQ(storage::inspect(**state, *etcd::begin_inspection()), std::nullopt);
-  plain.pass(node().root().revision());
-  EXPECT_EQ(etcd::load_state(**state).keys,
+  split({"f"});
+  const auto exported = world->await(node().gateway->begin_export()).value();
+  EXPECT_EQ(storage::inspect(*exported->rest(), *etcd::begin_inspection()), std::nullopt);
+  std::set<std::string> live;
+  for (const std::string& text : history_in(*exported)) {
+    const Event event = codec::decode<Event>(Bytes::copy(text)).value();
+    event.deleted ? void(live.erase(event.key)) : void(live.insert(event.key));
+  }
+  EXPECT_EQ(std::ssize(live),
             response_in<pb::RangeResponse>(plain.model->range(range_of("a", to_the_end)).body).count());
   EXPECT_EQ(world->audit(), "");
 }
@@ -340,6 +358,134 @@ TEST_F(Shards, SplitBySizeAndMergeWhenSmall) {
   world->run_for(4min);
   EXPECT_EQ(node().root().shards().size(), 2U) << "an operator's cut stays";
   EXPECT_EQ(world->audit(), "");
+}
+
+TEST_F(Shards, ASnapshotIsTheSameTwiceThroughWritesCompactionsAndSplits) {
+  begin();
+  split({"k3"});
+  for (int i = 0; i < 60; ++i) put("k" + std::to_string(i % 7), std::string(100'000, 'x'));
+  auto exported = world->await(node(1).gateway->begin_export()).value();
+  const std::vector<std::string> first = history_in(*exported);
+  EXPECT_EQ(first.size(), 60U);
+  int parts = 0;
+  const std::vector<std::string> second = history_in(*exported, [&] {
+    world->await(node().execute(compaction_of(put("k1").revision)));
+    if (++parts == 1) split({"k1", "k5"});
+    world->run_for(10s);
+  });
+  EXPECT_GT(parts, 1);
+  EXPECT_TRUE(first == second) << second.size();
+  EXPECT_THAT(world->await(node().gateway->bring_home()), HasSubstr("a snapshot is being taken"));
+  exported.reset();
+  EXPECT_TRUE(world->run_until([&] { return node().gateway->keeper().bytes() < 1'000'000; }, 1min));
+}
+
+TEST_F(Shards, ASnapshotWhoseGatewayHasDiedKeepsNoHistory) {
+  begin();
+  split({"m"});
+  const auto exported = world->await(node(1).gateway->begin_export()).value();
+  node(1).crash();
+  world->run_for(100ms);
+  EXPECT_EQ(node().root().readers().size(), 1U);
+  EXPECT_TRUE(world->run_until([&] { return node().root().readers().empty(); }, 1min));
+}
+
+TEST_F(Shards, TheLastTwoMergeIntoNoneUnlessOneWasAskedFor) {
+  begin({.automatic = true, .bytes = 20'000, .goes_home = true});
+  for (int i = 0; i < 30; ++i) put("k" + std::to_string(i), std::string(1000, 'x'));
+  ASSERT_TRUE(world->run_until([&] { return node().root().sharded(); }, 1min));
+  for (int i = 0; i < 30; ++i) put("k" + std::to_string(i));
+  world->await(node().execute(compaction_of(put("a").revision)));
+  ASSERT_TRUE(world->run_until([&] { return !node().root().sharded(); }, 5min));
+  world->run_for(10s);
+  EXPECT_TRUE(std::ranges::all_of(world->keyspaces[0]->shards,
+                                  [](const auto& each) { return each.second->dropped; }));
+  EXPECT_EQ(node().model().statistics().keys, 31U);
+  const std::uint64_t before = world->keyspaces[0]->root->requests;
+  put("a");
+  world->run_for(1min);
+  EXPECT_EQ(world->keyspaces[0]->root->requests, before + 1) << "a put is one command";
+  split({});
+  split({"m"});
+  EXPECT_EQ(world->await(node().gateway->merge("m")), "");
+  EXPECT_EQ(node().root().count(), 1U);
+  EXPECT_EQ(world->audit(), "");
+}
+
+TEST_F(Shards, OneThatDiesOnTheWayHomeDoesNotStopTheOthersForLong) {
+  begin();
+  put("z");
+  split({"m"});
+  const Future<std::string> home = node().gateway->bring_home();
+  ASSERT_TRUE(world->run_until(
+      [&] { return node().root().going_home() && node().root().reshape()->switched != 0; }, 1min));
+  group_of("z").dropped = true;
+  EXPECT_THAT(world->await(home), HasSubstr("does not answer"));
+  EXPECT_EQ(put("a").error, Error::none);
+  world->run_for(1s);
+  EXPECT_EQ(node().root().state().bytes, 0);
+  EXPECT_EQ(world->audit(), "");
+}
+
+// Each transaction puts "a" and "z". A watcher sees both at each version, and each one that was acknowledged.
+TEST_F(Shards, KeysGoHomeAndBackWhileNodesCrash) {
+  int homecomings = 0;
+  for (std::uint64_t seed = 1; seed <= 6 && !HasFailure(); ++seed) {
+    begin({}, seed);
+    world->lossy = true;
+    bool busy = true;
+    std::set<Revision> acknowledged;
+    const auto write = [&](std::size_t at) -> Future<Nothing> {
+      const Bytes both = put_both("a", "z");
+      const pb::RangeRequest all = range_of("a", to_the_end);
+      while (busy) {
+        co_await world->sleep(20ms);
+        if (!node(at).gateway) continue;
+        const auto written = co_await world->outlive(node(at).execute(both));
+        if (!written || written->error != Error::none || !node(at).gateway) continue;
+        acknowledged.insert(written->revision);
+        const auto read = co_await world->outlive(node(at).read(all));
+        if (!read || read->error != Error::none) continue;
+        const auto seen = response_in<pb::RangeResponse>(read->body);
+        if (seen.kvs_size() != 2 || seen.kvs(0).mod_revision() != seen.kvs(1).mod_revision() ||
+            seen.kvs(0).mod_revision() < written->revision)
+          world->fail("a read gave " + seen.ShortDebugString());
+      }
+      co_return Nothing();
+    };
+    std::vector<Future<Nothing>> writers;
+    for (std::size_t i = 0; i < 3; ++i) writers.push_back(write(i));
+    const etcd::WatchId watcher = node().watches().add({"a", to_the_end}, nullptr);
+    std::vector<Revision> told;
+    const auto level = [&] {
+      for (const Revision revision : node().watches().poll(watcher, SIZE_MAX).revisions)
+        told.push_back(revision);
+      return node().watches().synced(watcher);
+    };
+    for (int round = 0; round < 10; ++round) {
+      Node& asked = node(1 + world->rng.below(2));
+      const bool sharded = node().root().sharded();
+      sharded ? asked.gateway->bring_home() : asked.gateway->split({"m"});
+      world->run_for(world->rng.between(0ms, 60ms));
+      world->keyspaces[0]->leader = world->rng.below(3);
+      if (world->rng.chance(0.5)) asked.crash(), asked.start();
+      world->run_until([&] { return level(), node().root().sharded() != sharded; }, 2s);
+      homecomings += sharded && !node().root().sharded() ? 1 : 0;
+      world->run_for(100ms);
+    }
+    busy = false;
+    world->await(all_of(std::move(writers)));
+    world->lossy = false;
+    world->run_for(5s);
+    ASSERT_TRUE(world->run_until(level, 5s)) << seed;
+    const std::set<Revision> once(told.begin(), told.end());
+    const auto last = response_in<pb::RangeResponse>(world->await(node().read(range_of("z"))).body);
+    EXPECT_TRUE(std::ranges::is_sorted(told) && std::ranges::includes(once, acknowledged)) << seed;
+    EXPECT_EQ(told.size(), 2 * once.size()) << seed;
+    EXPECT_EQ(std::ssize(once), last.kvs(0).version()) << seed;
+    EXPECT_EQ(world->audit(), "") << seed;
+  }
+  EXPECT_GT(homecomings, 10);
 }
 
 TEST_F(Shards, SplitByLoad) {

@@ -4,10 +4,13 @@
 #include <iterator>
 #include <utility>
 
+#include "models/etcd/leases.h"
+
 namespace quorate::shard {
 namespace {
 
 constexpr std::size_t page_units = 2048;  // see models/pace.h
+constexpr std::size_t units_of_all_pages = 8 * page_units;
 constexpr std::size_t sample_size = 1024;
 
 // The record before the event's revision.
@@ -56,7 +59,7 @@ std::vector<std::pair<std::string, std::string>> front_of(const storage::Reader&
 
 Page read_page(const storage::Reader& rows, const AskHistory& ask, Revision upto, Revision compacted) {
   Page page{.next = std::max(ask.from, Position{upto + 1, 0})};
-  models::Pace pace(page_units);
+  models::Pace pace(std::clamp<std::size_t>(units_of_all_pages / std::max(ask.asked, 1U), 1, page_units));
   const auto row = rows.cursor(etcd::table::history);
   for (row->seek(etcd::history_key(ask.from)); row->valid(); row->next()) {
     const Position at = etcd::history_position(row->key());
@@ -94,10 +97,17 @@ void adopt_events(const std::vector<Event>& events, Position& last, etcd::State&
   etcd::Scratch scratch;
   etcd::Writer writer(state, txn, nullptr, scratch);
   for (const Event& event : events) {
-    // Two shards have the same sub only where one of them made more events than its share of the subs.
-    last = std::max(event.at, Position{last.revision, last.sub + 1});
+    last = behind(last, event.at);
     writer.adopt(last, event.deleted, event.key, etcd::decode_tail(event.tail));
   }
+}
+
+std::vector<std::string> read_lease_keys(const storage::Reader& rows, LeaseId lease) {
+  if (lease != 0) return etcd::attached_keys(rows, lease);
+  std::vector<std::string> keys;
+  const auto row = rows.cursor(etcd::table::attached);
+  for (row->seek({}); row->valid(); row->next()) keys.emplace_back(row->key().substr(sizeof(LeaseId)));
+  return keys;
 }
 
 std::vector<std::string> choose_cuts(const storage::Reader& rows, Revision revision, const AskCuts& ask) {

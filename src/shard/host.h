@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,7 @@ struct Policy {
   std::uint32_t least = 1;            // shards
   std::uint64_t bytes = 256U << 20U;  // of one shard, with its history
   std::uint64_t load = 10'000;        // requests a second, of one shard
+  bool goes_home = false;             // when the last two shards merge, the keys return to the first group
 };
 
 struct Settings {
@@ -61,8 +63,9 @@ class Host {
 
   // The groups of shards. Both give the reason against it, or nothing.
   virtual Future<std::string> permit_shards() = 0;
-  virtual Future<std::string> create_group(ShardId shard) = 0;             // may be repeated
-  virtual void keep_groups(std::vector<ShardId> kept, ShardId below) = 0;  // others below that id are dropped
+  virtual Future<std::string> create_group(ShardId shard) = 0;  // may be repeated
+  // With their bytes; 0: not known. Others below that id are dropped.
+  virtual void keep_groups(std::map<ShardId, std::uint64_t> kept, ShardId below) = 0;
 };
 
 }  // namespace quorate::shard

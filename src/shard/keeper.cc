@@ -14,6 +14,8 @@ namespace quorate::shard {
 namespace {
 
 constexpr Duration between_surveys = 1s;
+// The leader asks more, since it splits. Else the questions would grow with gateways times shards.
+constexpr Duration between_surveys_of_any = 20ms;
 constexpr Duration between_idle_surveys = 30s;
 constexpr Duration load_window = 5s;
 constexpr Duration least_age_to_merge = 30s;
@@ -56,6 +58,7 @@ void Keeper::tend() {
   add_up();
   tend_groups();
   tend_transactions();
+  tend_readers();
   if (reach_.host.leads() && reach_.settings.policy.automatic && !balancing_ && !root_.reshape()) balance();
 }
 
@@ -100,8 +103,11 @@ void Keeper::look_at(const Shard& shard) {
   if (standing.divergences != 0 && reach_.host.leads() && !alarming_) alarm(shard.id, standing.diverged);
   const bool level =
       standing.closed >= shard.last && standing.compacted >= root_.floor(shard.id) && !standing.sweeping;
-  if (!known.asking && now - known.surveyed >= (level ? between_idle_surveys : between_surveys))
-    survey(shard.id);
+  const Duration least =
+      reach_.host.leads() ? Duration() : between_surveys_of_any * static_cast<int>(root_.count());
+  const bool due = known.surveyed == Instant() ||
+                   now - known.surveyed >= std::max(least, level ? between_idle_surveys : between_surveys);
+  if (!known.asking && due) survey(shard.id);
 }
 
 Future<Nothing> Keeper::survey(ShardId shard) {
@@ -134,8 +140,11 @@ void Keeper::tend_groups() {
   }
   std::erase_if(groups_, [&](const auto& each) { return now - each.second > reach_.settings.timeout; });
   if (!reach_.host.leads()) return;
-  std::vector<ShardId> kept;
-  for (const auto& [shard, known_at] : groups_) kept.push_back(shard);
+  std::map<ShardId, std::uint64_t> kept;
+  for (const auto& [shard, known_at] : groups_) {
+    const bool known = root_.serves(shard) && reach_.seen[shard].standing.closed != 0;
+    kept[shard] = known ? static_cast<std::uint64_t>(std::max<std::int64_t>(bytes_of(shard), 1)) : 0;
+  }
   reach_.host.keep_groups(std::move(kept), root_.next_id());
 }
 
@@ -148,6 +157,19 @@ void Keeper::tend_transactions() {
     if (now - since < reach_.settings.timeout) continue;
     since = now;
     reach_.finish(revision);
+  }
+}
+
+// A snapshot whose gateway has died must not keep the history for ever.
+void Keeper::tend_readers() {
+  std::erase_if(readers_, [this](const auto& each) { return !root_.readers().contains(each.first); });
+  const Instant now = reach_.host.now();
+  for (const auto& [reader, signs] : root_.readers()) {
+    auto& [seen, since] = readers_.try_emplace(reader, signs, now).first->second;
+    if (std::exchange(seen, signs) != signs || !reach_.host.leads()) since = now;
+    if (now - since < 4 * reach_.settings.timeout) continue;
+    since = now;
+    reach_.tell(KeepHistory{reader, true}, reach_.deadline());
   }
 }
 
@@ -204,7 +226,8 @@ Future<Nothing> Keeper::balance() {
   Future<BeginReshape> splitting = root_.sharded() ? next_split() : first_shards();
   BeginReshape begin = co_await splitting;
   if (begin.cuts.empty()) begin = next_merge();
-  if (!begin.cuts.empty() || begin.sources.size() > 1) {
+  const bool waits = begin.home && (root_.purging() || !root_.readers().empty());
+  if (!waits && (!begin.cuts.empty() || begin.sources.size() > 1)) {
     const std::string objection = co_await reshaper_.reshape(std::move(begin));
     if (!objection.empty() && objection != objection_)
       reach_.host.warn("shards stay as they are: " + objection);
@@ -269,9 +292,15 @@ BeginReshape Keeper::next_merge() const {
     const Shard& right = *shards[i];
     if (!right.by_hand && rests(left) && rests(right) && load(left.id) + load(right.id) <= policy.load / 4 &&
         std::cmp_less_equal(bytes_of(left.id) + bytes_of(right.id), policy.bytes / 4))
-      return {.sources = {left.id, right.id}};
+      return merge_of(left, right);
   }
   return {};
+}
+
+BeginReshape Keeper::merge_of(const Shard& left, const Shard& right) const {
+  const Policy& policy = reach_.settings.policy;
+  return {.sources = {left.id, right.id},
+          .home = policy.goes_home && policy.least <= 1 && root_.count() == 2 && !root_.needs_a_shard()};
 }
 
 }  // namespace quorate::shard

@@ -26,6 +26,7 @@ class Keeper {
   [[nodiscard]] std::int64_t bytes() const { return bytes_; }
   [[nodiscard]] std::int64_t keys() const { return keys_; }
   void add_up();
+  [[nodiscard]] BeginReshape merge_of(const Shard& left, const Shard& right) const;
 
  private:
   struct Known {
@@ -42,6 +43,7 @@ class Keeper {
   void look_at(const Shard& shard);
   void tend_groups();
   void tend_transactions();
+  void tend_readers();
   Future<Nothing> deliver_endings(ShardId shard);
   Future<Nothing> alarm(ShardId shard, NodeId member);
   Future<Nothing> purge();
@@ -58,6 +60,7 @@ class Keeper {
   std::map<ShardId, Instant> groups_;  // when the sequencer last knew each
   Instant groups_tended_{};
   std::map<Revision, Instant> open_since_;
+  std::map<std::uint64_t, std::pair<std::uint64_t, Instant>> readers_;  // their last signs of life
   std::set<ShardId> delivering_;
   bool alarming_ = false;
   bool purging_ = false;

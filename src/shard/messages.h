@@ -126,8 +126,9 @@ struct AskFindings {  // gives a Vote
 struct AskHistory {  // gives a Page
   Span span{};
   Position from{};
-  bool for_copy = false;  // also what a compaction has left, and no previous values
-  Revision swept = 0;     // not 0: only a replica that has finished this compaction answers
+  bool for_copy = false;    // also what a compaction has left, and no previous values
+  Revision swept = 0;       // not 0: only a replica that has finished this compaction answers
+  std::uint32_t asked = 1;  // so many shards at once: their pages are the shorter
 };
 struct AskOutcome {  // of a turn; gives what its command would have
   Revision first = 0;
@@ -223,7 +224,7 @@ BOOST_DESCRIBE_STRUCT(AskPortion, (), (range, cursor))
 BOOST_DESCRIBE_STRUCT(AskRange, (), (range))
 BOOST_DESCRIBE_STRUCT(AskTxn, (), (txn))
 BOOST_DESCRIBE_STRUCT(AskFindings, (), (txn))
-BOOST_DESCRIBE_STRUCT(AskHistory, (), (span, from, for_copy, swept))
+BOOST_DESCRIBE_STRUCT(AskHistory, (), (span, from, for_copy, swept, asked))
 BOOST_DESCRIBE_STRUCT(AskOutcome, (), (first, vote))
 BOOST_DESCRIBE_STRUCT(AskLeaseKeys, (), (lease))
 BOOST_DESCRIBE_STRUCT(AskHash, (), (from))
@@ -251,6 +252,11 @@ struct Reshape {
   std::vector<Shard> targets{};
   Revision floor = 0;     // the sources keep their history from here on
   Revision switched = 0;  // later turns go to the targets
+  // The keys go home to the sequencer's own group, which is the one target. The sources serve until the end,
+  // and get no turn for a write after the switch.
+  bool home = false;
+  Position copied{};   // there, as the sources count
+  Position adopted{};  // the last event that was copied
   [[nodiscard]] ShardId number() const { return targets.front().id; }
 };
 
@@ -325,20 +331,31 @@ struct BeginReshape {
   std::vector<ShardId> sources{};  // neighbours, in order
   std::vector<std::string> cuts{};
   bool by_hand = false;
+  bool home = false;  // then the sources are all shards
 };
 struct StepReshape {
   enum class Step : std::uint8_t { switch_over, finish, cancel };
   ShardId number = 0;
   Step step = Step::switch_over;
 };
-struct Purge {};         // some of the keys that went to shards
+struct Purge {};    // some of the keys that went to shards
+struct BringHome {  // history, as with Adopt
+  ShardId number = 0;
+  Position from{};
+  Position to{};
+  std::vector<Event> events{};
+};
+struct KeepHistory {         // shards remove none while a snapshot is taken
+  std::uint64_t reader = 0;  // that is still at work; 0: a new one, and the reply has its number
+  bool done = false;
+};
 struct Hold {            // a place in the line of a keyspace without shards (own_keys.h)
   std::string secret{};  // a place that has it is used again
   Bytes message{};       // of the commit protocol: the place holds the keys, if it is the first
 };
 BOOST_DESCRIBE_STRUCT(Hold, (), (secret, message))
 using RootCommand = std::variant<Take, Decide, Bind, Resolve, Follow, Forget, Delivered, BeginReshape,
-                                 StepReshape, Purge, Hold>;
+                                 StepReshape, Purge, BringHome, KeepHistory, Hold>;
 struct RootReply {
   std::vector<std::optional<Turn>> turns{};  // for each Want; none: there is no such shard any more
   std::optional<Open> open{};
@@ -347,7 +364,7 @@ struct RootReply {
 };
 
 BOOST_DESCRIBE_STRUCT(Shard, (), (id, span, last, by_hand, replaced))
-BOOST_DESCRIBE_STRUCT(Reshape, (), (sources, targets, floor, switched))
+BOOST_DESCRIBE_STRUCT(Reshape, (), (sources, targets, floor, switched, home, copied, adopted))
 BOOST_DESCRIBE_STRUCT(Share, (), (shard, turn))
 BOOST_DESCRIBE_STRUCT(Decision, (), (records, taken, succeeded))
 BOOST_DESCRIBE_STRUCT(Foreign, (), (keyspace, revision))
@@ -362,9 +379,11 @@ BOOST_DESCRIBE_STRUCT(Resolve, (), (revision, secret))
 BOOST_DESCRIBE_STRUCT(Follow, (), (revision, secret, committed, succeeded))
 BOOST_DESCRIBE_STRUCT(Forget, (), (revision))
 BOOST_DESCRIBE_STRUCT(Delivered, (), (shard, upto))
-BOOST_DESCRIBE_STRUCT(BeginReshape, (), (sources, cuts, by_hand))
+BOOST_DESCRIBE_STRUCT(BeginReshape, (), (sources, cuts, by_hand, home))
 BOOST_DESCRIBE_STRUCT(StepReshape, (), (number, step))
 BOOST_DESCRIBE_STRUCT(Purge, (), ())
+BOOST_DESCRIBE_STRUCT(BringHome, (), (number, from, to, events))
+BOOST_DESCRIBE_STRUCT(KeepHistory, (), (reader, done))
 BOOST_DESCRIBE_STRUCT(RootReply, (), (turns, open, number))
 
 }  // namespace quorate::shard

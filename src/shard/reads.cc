@@ -9,7 +9,6 @@
 #include "shard/history.h"
 #include "shard/plan.h"
 #include "shard/shard_model.h"
-#include "storage/memory_engine.h"
 
 namespace quorate::shard {
 namespace {
@@ -37,19 +36,6 @@ Result result_in(const Or<Bytes>& body) {
 }
 
 Result failed(Error error) { return {error, 0, {}}; }
-
-// Leases, users and the like, without what only a sequencer has.
-etcd::State copy_root(const Sequencer& root, storage::Transaction& txn) {
-  etcd::State state = root.state();
-  for (const auto table : {etcd::table::leases, etcd::table::meta}) {
-    const auto row = root.rows().cursor(table);
-    for (row->seek({}); row->valid(); row->next()) txn.put(table, row->key(), Bytes::copy(row->value()));
-  }
-  etcd::for_each_extension_row(root.rows(), "", [&](std::string_view name, const Bytes&) {
-    etcd::set_extension_row(state, txn, name, {});
-  });
-  return state;
-}
 
 }  // namespace
 
@@ -90,12 +76,17 @@ bool Reads::retries(Snapshot& snapshot) const {
 Future<Result> Reads::range(RangeRequest request) {
   Snapshot snapshot{root_.revision(), reach_.deadline(), request.serializable()};
   for (;;) {
+    if (!root_.sharded()) co_return reach_.host.model().range(request);
     Result result = co_await range_at(request, snapshot);
     if (!retries(snapshot)) co_return result;
   }
 }
 
 Future<Result> Reads::range_at(const RangeRequest& request, Snapshot& snapshot) {
+  if (!root_.sharded()) {
+    snapshot.again = true;
+    co_return no_sequencer();
+  }
   if (request.revision() > snapshot.at) co_return failed(Error::future_revision);
   if (request.revision() > 0 && request.revision() < root_.compacted()) co_return failed(Error::compacted);
   Snapshot read{snapshot.at, snapshot.deadline, snapshot.stale};
@@ -183,6 +174,7 @@ Future<Result> Reads::txn(TxnRequest request) {
   if (const Error error = etcd::validate(request); error != Error::none) co_return failed(error);
   Snapshot snapshot{root_.revision(), reach_.deadline(), is_serializable(request)};
   for (;;) {
+    if (!root_.sharded()) co_return reach_.host.model().read_txn(request);
     Result result = co_await txn_at(request, snapshot);
     if (!retries(snapshot)) co_return result;
   }
@@ -243,6 +235,11 @@ Future<Result> Reads::hash(Revision revision) {
   if (revision > root_.revision()) co_return failed(Error::future_revision);
   Snapshot snapshot{root_.revision(), reach_.deadline()};
   for (;;) {
+    if (!root_.sharded()) {
+      etcdserverpb::HashKVRequest request;
+      request.set_revision(revision);
+      co_return reach_.host.model().hash_kv(request);
+    }
     if (revision > 0 && revision < root_.compacted()) co_return failed(Error::compacted);
     const Revision now = snapshot.at;
     if (revision > 0) snapshot.at = revision;
@@ -267,6 +264,7 @@ Future<Or<std::vector<std::string>>> Reads::lease_keys(LeaseId lease) {
   Snapshot snapshot{root_.revision(), reach_.deadline()};
   const Question question = AskLeaseKeys{lease};
   for (;;) {
+    if (!root_.sharded()) co_return read_lease_keys(root_.rows(), lease);
     std::vector<std::string> keys;
     const std::optional<Span> span = lease == 0 ? Span() : root_.span_of(lease);
     if (!span) co_return keys;
@@ -281,51 +279,6 @@ Future<Or<std::vector<std::string>>> Reads::lease_keys(LeaseId lease) {
     }
     co_return keys;
   }
-}
-
-// Shards go on compacting meanwhile. One that has removed a deletion after its put was read leaves a key too
-// many, which the count shows.
-Future<Or<std::shared_ptr<const storage::Reader>>> Reads::gather() {
-  constexpr int most_tries = 5;
-  for (int tries = 0; tries < most_tries; ++tries) {
-    if (tries != 0) co_await reach_.host.after(reach_.settings.patience);
-    if (root_.state().bytes != 0) continue;  // the first group still has keys of its own
-    const std::shared_ptr<storage::Engine> engine = storage::make_memory_engine();
-    storage::Transaction txn(*engine);
-    etcd::State state = copy_root(root_, txn);
-    const Revision at = state.revision;
-    AskHistory history{.for_copy = true};
-    Position last;
-    while (history.from.revision <= at) {
-      const std::vector<ShardId> shards = ids({});
-      const auto page = co_await reach_.page(shards, history, at, 0, reach_.deadline());
-      if (!page && page.error().status == Status::gone) continue;
-      if (!page) co_return std::unexpected(result_in(page.error().body));
-      adopt_events(page->events, last, state, txn);
-      history.from = page->next;
-      if (std::cmp_greater(state.bytes, most_gathered_bytes))
-        co_return std::unexpected(
-            refusal("a snapshot of a sharded keyspace is put together in memory, and has "
-                    "at most 1 GiB: compact the history, or use `quorate mirror`"));
-    }
-    RangeRequest count;
-    count.set_key(std::string(1, '\0'));
-    count.set_range_end(count.key());
-    count.set_count_only(true);
-    count.set_revision(at);
-    const Result counted = co_await range(count);
-    etcdserverpb::RangeResponse response;
-    if (counted.error == Error::unavailable) co_return std::unexpected(counted);
-    if (counted.error != Error::none || !parse(counted.body.view(), response) ||
-        response.count() != state.keys)
-      continue;
-    state.revision = at;
-    state.compacted = std::min(at, root_.compacted());
-    etcd::save_state(state, txn);
-    co_return std::shared_ptr<const storage::Reader>(engine);
-  }
-  co_return std::unexpected(
-      refusal("keys are being moved or compacted: take the snapshot again in a moment"));
 }
 
 }  // namespace quorate::shard

@@ -11,8 +11,7 @@
 
 namespace quorate::shard {
 
-inline constexpr std::size_t most_gathered_bytes = std::size_t{1}
-                                                   << 30U;  // of all open reads; of one snapshot
+inline constexpr std::size_t most_gathered_bytes = std::size_t{1} << 30U;  // of all open reads
 
 class Reads {
  public:
@@ -23,8 +22,6 @@ class Reads {
   Future<Result> hash(Revision revision);
   // In order. Lease 0: those of all leases.
   Future<Or<std::vector<std::string>>> lease_keys(LeaseId lease);
-  // The whole keyspace, as the state of one that is not sharded. It is held in memory.
-  Future<Or<std::shared_ptr<const storage::Reader>>> gather();
 
  private:
   // What one read has got from shards. It counts against all reads until the last copy of it is gone.

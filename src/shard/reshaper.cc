@@ -17,6 +17,18 @@ constexpr std::int64_t few_events = 256;
 constexpr int most_rounds = 8;
 constexpr int timeouts_until_cancel = 8;
 
+// The pages of many shards together may be more than one command takes.
+void shorten(Page& page) {
+  constexpr std::size_t most_bytes = 1U << 20U;
+  std::size_t bytes = 0;
+  for (std::size_t i = 1; i < page.events.size(); ++i) {
+    bytes += page.events[i].key.size() + page.events[i].tail.size();
+    if (bytes <= most_bytes || page.events[i].at == page.events[i - 1].at) continue;
+    page.next = page.events[i].at;
+    return page.events.resize(i);
+  }
+}
+
 }  // namespace
 
 Future<std::string> Reshaper::reshape(BeginReshape begin) {
@@ -24,8 +36,11 @@ Future<std::string> Reshaper::reshape(BeginReshape begin) {
     std::string objection = co_await reach_.host.permit_shards();
     if (!objection.empty()) co_return objection;
   }
+  const bool home = begin.home;
   const auto begun = co_await reach_.tell(std::move(begin), reach_.deadline());
   if (!begun) co_return "the keyspace has no leader";
+  if (begun->number == 0 && home && !root_.readers().empty())
+    co_return "a snapshot is being taken: try again when that is over";
   if (begun->number == 0)
     co_return root_.reshape()
         ? "shards are being split or merged: try again when that is over"
@@ -34,7 +49,9 @@ Future<std::string> Reshaper::reshape(BeginReshape begin) {
     tend();
     co_await reach_.host.after(20ms);
   }
-  co_return root_.knows(begun->number) || trouble_.empty() ? std::string() : trouble_;
+  const bool done = home ? !root_.sharded() : root_.knows(begun->number);
+  if (!done && home && trouble_.empty()) co_return "it was given up: the log of the leader says why";
+  co_return done ? std::string() : trouble_;
 }
 
 void Reshaper::tend() {
@@ -53,8 +70,10 @@ Future<Nothing> Reshaper::drive(Reshape reshape) {
   if (is_current(reshape) && root_.reshape()->switched != 0) trouble = co_await finish(*root_.reshape());
   if (!trouble.empty() && is_current(reshape)) {
     if (std::exchange(trouble_, trouble) != trouble) reach_.host.warn("new shards have to wait: " + trouble);
-    // Other shards may need to be split. After the switch, the sequencer cancels nothing.
-    if (reach_.host.now() - moved_ > timeouts_until_cancel * reach_.settings.timeout)
+    // Other shards may need to be split. After the switch, the sequencer cancels only the way home, for
+    // which the writes of all shards wait.
+    const bool stops_all = reshape.home && root_.reshape()->switched != 0;
+    if (stops_all || reach_.host.now() - moved_ > timeouts_until_cancel * reach_.settings.timeout)
       co_await step(reshape, Step::cancel);
     co_await reach_.host.after(reach_.settings.patience);
   }
@@ -86,7 +105,9 @@ Future<std::string> Reshaper::await_sweep(ShardId source, Revision floor) {
 
 Future<std::string> Reshaper::fill(Reshape reshape) {
   std::vector<Future<std::string>> begun;
-  for (const Shard& target : reshape.targets) begun.push_back(reach_.host.create_group(target.id));
+  for (const Shard& target : reshape.targets) {
+    if (!reshape.home) begun.push_back(reach_.host.create_group(target.id));
+  }
   for (const ShardId source : reshape.sources) begun.push_back(await_sweep(source, reshape.floor));
   const std::vector<std::string> troubles = co_await all_of(std::move(begun));
   for (const std::string& trouble : troubles) {
@@ -105,10 +126,16 @@ Future<std::string> Reshaper::fill(Reshape reshape) {
 }
 
 Future<std::string> Reshaper::finish(Reshape reshape) {
-  const std::int64_t events = co_await copy_all(reshape, reshape.switched);
-  if (events < 0) co_return "a shard, old or new, does not answer";
-  co_await step(reshape, Step::finish);
-  co_return std::string();
+  for (int round = 0; round < most_rounds && is_current(reshape); ++round) {
+    const std::int64_t events =
+        co_await copy_all(reshape, reshape.home ? root_.revision() : reshape.switched);
+    if (events < 0) co_return "a shard, old or new, does not answer";
+    co_await step(reshape, Step::finish);
+    if (!reshape.home || !is_current(reshape)) break;
+    // All shards are past these, but their coordinators may have died before they said so.
+    for (const auto& [revision, open] : root_.transactions()) reach_.finish(revision);
+  }
+  co_return reshape.home&& is_current(reshape) ? "transactions stay open, or leases end too fast" : "";
 }
 
 Future<std::int64_t> Reshaper::copy_all(const Reshape& reshape, Revision upto) {
@@ -124,7 +151,8 @@ Future<std::int64_t> Reshaper::copy(const Reshape& reshape, std::size_t target, 
                                     Position& from) {
   const Shard& shard = reshape.targets[target];
   for (std::int64_t events = 0; is_current(reshape);) {
-    const AskHistory history{shard.span, from, true, reshape.floor};
+    const AskHistory history{shard.span, from, true, reshape.floor,
+                             static_cast<std::uint32_t>(reshape.sources.size())};
     std::expected<Page, Reply> page;
     if (reshape.sources.empty()) {
       page = read_page(root_.rows(), history, upto, 0);
@@ -134,13 +162,27 @@ Future<std::int64_t> Reshaper::copy(const Reshape& reshape, std::size_t target, 
     if (!page || !is_current(reshape)) break;
     events += std::ssize(page->events);
     const bool all = page->next.revision > upto;
-    ShardCommand adopt = Adopt{from, page->next, std::move(page->events), all ? reshape.switched : 0};
-    const Reply reply = co_await reach_.send(shard.id, std::move(adopt), reach_.deadline());
-    if (reply.status != Status::done) break;
-    if (std::exchange(from, reply.standing.copied) != reply.standing.copied) moved_ = reach_.host.now();
-    if (reshape.switched != 0 ? reply.standing.closed != 0 : from.revision > upto) co_return events;
+    const std::optional<Standing> stands = co_await hand(reshape, shard.id, from, *std::move(page), all);
+    if (!stands) break;
+    if (std::exchange(from, stands->copied) != stands->copied) moved_ = reach_.host.now();
+    if (reshape.switched != 0 && !reshape.home ? stands->closed != 0 : from.revision > upto) co_return events;
   }
   co_return -1;
+}
+
+Future<std::optional<Standing>> Reshaper::hand(const Reshape& reshape, ShardId target, Position from,
+                                               Page page, bool all) {
+  if (reshape.home) {
+    shorten(page);
+    RootCommand bring = BringHome{reshape.number(), from, page.next, std::move(page.events)};
+    const auto told = co_await reach_.tell(std::move(bring), reach_.deadline());
+    if (!told || !is_current(reshape)) co_return std::nullopt;
+    co_return Standing{.copied = root_.reshape()->copied};
+  }
+  ShardCommand adopt = Adopt{from, page.next, std::move(page.events), all ? reshape.switched : 0};
+  const Reply reply = co_await reach_.send(target, std::move(adopt), reach_.deadline());
+  if (reply.status != Status::done) co_return std::nullopt;
+  co_return reply.standing;
 }
 
 }  // namespace quorate::shard

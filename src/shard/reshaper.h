@@ -1,6 +1,7 @@
 // Replaces shards by new ones: a split, a merge, or the first shards of a keyspace. The new ones are filled
 // while the old ones serve. Then the sequencer switches, and the new ones keep their first turns waiting
-// until they have the rest. Any gateway can go on from any step, and several may at once.
+// until they have the rest. The keys go home to the first group in the same steps. Any gateway can go on from
+// any step, and several may at once.
 #pragma once
 
 #include <string>
@@ -25,6 +26,8 @@ class Reshaper {
   // Gives how many events there were; -1 if it failed. `from` is where the target stands.
   Future<std::int64_t> copy(const Reshape& reshape, std::size_t target, Revision upto, Position& from);
   Future<std::int64_t> copy_all(const Reshape& reshape, Revision upto);
+  Future<std::optional<Standing>> hand(const Reshape& reshape, ShardId target, Position from, Page page,
+                                       bool all);
   Future<bool> step(const Reshape& reshape, StepReshape::Step step);
   [[nodiscard]] bool is_current(const Reshape& reshape) const {
     return root_.reshape() && root_.reshape()->number() == reshape.number();

@@ -105,7 +105,7 @@ std::vector<const Shard*> Sequencer::shards(const Span& span) const {
 
 Revision Sequencer::floor(ShardId id) const {
   if (head_.reshape && std::ranges::count(head_.reshape->sources, id) != 0) return head_.reshape->floor;
-  return serves(id) ? compacted() : 0;
+  return serves(id) ? kept() : 0;
 }
 
 // ---- Turns.
@@ -123,6 +123,7 @@ void Sequencer::on(const Take& take, RootReply& reply) {
     return serves(want.shard) && want.count != 0 && want.count <= most_revisions_a_turn;
   };
   reply.turns.resize(take.wants.size());
+  if (going_home() && head_.reshape->switched != 0) return;
   Open open{.revision = revision() + 1, .secret = take.secret};
   if (take.together) {
     std::vector<ShardId> ids;
@@ -261,6 +262,9 @@ void Sequencer::on(const Forget& forget, RootReply&) {
 void Sequencer::on(const BeginReshape& begin, RootReply& reply) {
   if (head_.reshape || begin.sources.empty() == sharded()) return;
   if (by_begin_.size() + begin.cuts.size() + 1 > most_shards + begin.sources.size()) return;
+  if (begin.home && (!sharded() || begin.sources.size() != count() || !begin.cuts.empty() || head_.purging ||
+                     !head_.readers.empty()))
+    return;
   Shard whole;
   for (std::size_t i = 0; i < begin.sources.size(); ++i) {
     if (!serves(begin.sources[i])) return;
@@ -269,7 +273,7 @@ void Sequencer::on(const BeginReshape& begin, RootReply& reply) {
     if (i != 0 && (whole.span.end.empty() || whole.span.end != source.span.begin)) return;
     whole.span.end = source.span.end;
   }
-  Reshape reshape{.sources = begin.sources, .floor = compacted()};
+  Reshape reshape{.sources = begin.sources, .floor = kept(), .home = begin.home};
   reshape.targets.push_back({.id = head_.next, .span = whole.span, .by_hand = whole.by_hand});
   for (const std::string& cut : begin.cuts) {
     Shard& rest = reshape.targets.back();
@@ -278,6 +282,7 @@ void Sequencer::on(const BeginReshape& begin, RootReply& reply) {
     reshape.targets.push_back(std::move(next));
   }
   reply.number = reshape.number();
+  if (!sharded()) head_.needs_a_shard = begin.cuts.empty();
   head_.next += reshape.targets.size();
   head_.reshape = std::move(reshape);
   set("head", codec::encode(head_));
@@ -287,11 +292,14 @@ void Sequencer::on(const StepReshape& step, RootReply&) {
   using Step = StepReshape::Step;
   if (!head_.reshape || head_.reshape->number() != step.number) return;
   Reshape& reshape = *head_.reshape;
-  if ((reshape.switched != 0) != (step.step == Step::finish)) return;
+  const bool stays_away = reshape.home && step.step == Step::cancel;  // no shard was replaced
+  if (!stays_away && (reshape.switched != 0) != (step.step == Step::finish)) return;
+  if (reshape.home && step.step == Step::finish && !is_all_at_home(reshape)) return;
   if (step.step == Step::switch_over) {
     if (own_.held()) return;  // the reshaper comes again
     switch_over(reshape);
   } else {
+    if (stays_away) head_.purging = true;
     if (step.step == Step::finish) finish(reshape);
     // Compactions have removed nothing meanwhile.
     if (!sharded() && compacted() > reshape.floor)
@@ -304,6 +312,7 @@ void Sequencer::on(const StepReshape& step, RootReply&) {
 // A target's first turn comes after this revision, which it closes only when it has all of its sources.
 void Sequencer::switch_over(Reshape& reshape) {
   reshape.switched = revision();
+  if (reshape.home) return;
   ++head_.switches;
   for (const ShardId id : reshape.sources) {
     Shard& source = shards_.at(id);
@@ -328,6 +337,50 @@ void Sequencer::finish(const Reshape& reshape) {
     set(numbered("shard/", id), {});
   }
   if (reshape.sources.empty()) head_.purging = true;
+  if (!reshape.home) return;
+  by_begin_.clear();
+  head_.since = 0;
+  ++head_.switches;
+  std::vector<std::string> spans;
+  etcd::for_each_extension_row(*txn_, "lease/",
+                               [&](std::string_view name, const Bytes&) { spans.emplace_back(name); });
+  for (const std::string& name : spans) set(name, {});
+}
+
+// The end of a lease gives turns also after the switch.
+bool Sequencer::is_all_at_home(const Reshape& reshape) const {
+  return open_.empty() && std::ranges::all_of(reshape.sources, [&](ShardId id) {
+           return find(id)->last < reshape.copied.revision;
+         });
+}
+
+void Sequencer::on(const BringHome& bring, RootReply&) {
+  if (!going_home() || head_.reshape->number() != bring.number || head_.reshape->copied != bring.from) return;
+  const Revision now = revision();
+  adopt_events(bring.events, head_.reshape->adopted, *state_, *txn_);
+  state_->revision = now;
+  head_.reshape->copied = bring.to;
+  set("head", codec::encode(head_));
+}
+
+// ---- Snapshots.
+
+void Sequencer::on(const KeepHistory& keep, RootReply& reply) {
+  if (keep.reader == 0) {
+    if (!sharded() || going_home() || head_.purging || state_->bytes != 0 ||
+        head_.readers.size() >= most_snapshots)
+      return;
+    head_.kept = kept();
+    reply.number = ++head_.last_reader;
+    head_.readers[reply.number] = 0;
+  } else if (!head_.readers.contains(keep.reader)) {
+    return;
+  } else if (keep.done) {
+    head_.readers.erase(keep.reader);
+  } else {
+    ++head_.readers[keep.reader];
+  }
+  set("head", codec::encode(head_));
 }
 
 void Sequencer::on(const Purge&, RootReply&) {

@@ -16,6 +16,7 @@ namespace quorate::shard {
 
 inline constexpr std::size_t most_open_transactions = 4096;
 inline constexpr std::size_t most_shards = 4096;
+inline constexpr std::size_t most_snapshots = 64;  // that are taken at once
 
 class Sequencer final : public etcd::Extension {
  public:
@@ -49,6 +50,15 @@ class Sequencer final : public etcd::Extension {
   [[nodiscard]] bool purging() const { return head_.purging; }
   [[nodiscard]] const std::optional<Reshape>& reshape() const { return head_.reshape; }
 
+  [[nodiscard]] bool going_home() const { return head_.reshape && head_.reshape->home; }
+  [[nodiscard]] bool needs_a_shard() const { return head_.needs_a_shard; }
+  [[nodiscard]] std::size_t count() const { return by_begin_.size(); }  // of the shards that serve
+  using Readers = std::map<std::uint64_t, std::uint64_t>;  // how often each has said that it is at work
+  [[nodiscard]] const Readers& readers() const { return head_.readers; }
+  [[nodiscard]] Revision kept() const {
+    return head_.readers.empty() ? compacted() : head_.kept;
+  }  // history from here on
+
   // Pointers are good until the next command.
   [[nodiscard]] const Shard* find(ShardId id) const;  // also a replaced one, until its reshape is finished
   [[nodiscard]] bool serves(ShardId id) const { return find(id) != nullptr && !find(id)->replaced; }
@@ -67,6 +77,10 @@ class Sequencer final : public etcd::Extension {
     std::uint64_t switches = 0;
     std::optional<Reshape> reshape{};
     bool purging = false;
+    bool needs_a_shard = false;  // an operator began with one: no merge brings the keys home
+    Readers readers{};
+    std::uint64_t last_reader = 0;
+    Revision kept = 0;  // for the readers
   };
 
  private:
@@ -81,11 +95,14 @@ class Sequencer final : public etcd::Extension {
   void on(const BeginReshape& begin, RootReply& reply);
   void on(const StepReshape& step, RootReply& reply);
   void on(const Purge& purge, RootReply& reply);
+  void on(const BringHome& bring, RootReply& reply);
+  void on(const KeepHistory& keep, RootReply& reply);
 
   Turn give(ShardId id, Revision first, Revision last);
   bool tie(const Tie& tie);
   void switch_over(Reshape& reshape);
   void finish(const Reshape& reshape);
+  [[nodiscard]] bool is_all_at_home(const Reshape& reshape) const;
   void drop_endings(ShardId id, Revision upto);
   void drop_transaction(Revision revision);
   void set(std::string_view name, const Bytes& value);
@@ -103,7 +120,8 @@ class Sequencer final : public etcd::Extension {
   OwnKeys own_;
   std::map<ShardId, Endings> endings_;
 };
-BOOST_DESCRIBE_STRUCT(Sequencer::Head, (), (next, since, switches, reshape, purging))
+BOOST_DESCRIBE_STRUCT(Sequencer::Head, (),
+                      (next, since, switches, reshape, purging, needs_a_shard, readers, last_reader, kept))
 
 // The subs of one revision are divided among the pieces that make its events, so that these keep their order.
 [[nodiscard]] constexpr std::uint32_t first_sub(std::size_t piece, std::size_t pieces) {

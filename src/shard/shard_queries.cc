@@ -58,14 +58,6 @@ Vote read_findings(const AskFindings& ask, const etcd::View& view) {
   return vote;
 }
 
-std::vector<std::string> read_lease_keys(const storage::Reader& rows, LeaseId lease) {
-  if (lease != 0) return etcd::attached_keys(rows, lease);
-  std::vector<std::string> keys;
-  const auto row = rows.cursor(etcd::table::attached);
-  for (row->seek({}); row->valid(); row->next()) keys.emplace_back(row->key().substr(sizeof(LeaseId)));
-  return keys;
-}
-
 // A sum, so that it does not depend on where shards end.
 Hashed read_hash(const AskHash& ask, const etcd::View& view) {
   models::SetHash hash;

@@ -55,6 +55,18 @@ void Watches::take_over(std::vector<etcd::MovedWatcher> moved) {
   last_id_ = std::max(last_id_, etcd::WatchId{1} << 62U);
 }
 
+std::vector<etcd::MovedWatcher> Watches::move_out() {
+  ++moves_;
+  std::vector<etcd::MovedWatcher> moved;
+  while (!watchers_.empty()) {
+    Watcher& watcher = watchers_.begin()->second;
+    watcher.spec.start_revision = std::max(watcher.next, given(watcher) + 1);
+    moved.push_back({watcher.id, std::move(watcher.spec), std::move(watcher.ready)});
+    remove(moved.back().id);
+  }
+  return moved;
+}
+
 void Watches::remove(etcd::WatchId id) {
   Watcher* watcher = find(id);
   if (watcher == nullptr) return;
@@ -160,9 +172,10 @@ Future<Nothing> Watches::catch_up(etcd::WatchId id) {
   std::vector<ShardId> shards;
   for (const Shard* shard : root_.shards(watcher->span)) shards.push_back(shard->id);
   const AskHistory history{watcher->span, watcher->caught};
+  const std::uint64_t moves = moves_;
   const auto page = co_await reach_.page(shards, history, watcher->fed, root_.compacted(), reach_.deadline());
   watcher = find(id);
-  if (watcher == nullptr) co_return Nothing();
+  if (watcher == nullptr || moves != moves_) co_return Nothing();
   watcher->reading = false;
   if (page) {
     for (const Event& event : page->events) {
@@ -182,6 +195,7 @@ Future<Nothing> Watches::catch_up(etcd::WatchId id) {
 // ---- Tails.
 
 void Watches::changed() {
+  if (!root_.sharded()) return;
   follow_map();
   std::vector<std::pair<ShardId, std::uint64_t>> due;
   for (auto& [shard, tail] : tails_) {
@@ -247,6 +261,7 @@ void Watches::hand_out(const Event& event) {
 
 // A callback may add, remove and poll, itself too.
 void Watches::tell() {
+  if (!root_.sharded()) return;  // the watchers are about to move
   for (const etcd::WatchId id : std::vector(expecting_.begin(), expecting_.end())) {
     Watcher* watcher = find(id);
     if (watcher == nullptr) continue;

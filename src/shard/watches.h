@@ -30,7 +30,8 @@ class Watches final : public etcd::WatchHub {
   [[nodiscard]] std::size_t size() const override { return watchers_.size(); }
 
   void take_over(std::vector<etcd::MovedWatcher> moved);  // before any is added
-  void changed();                                         // the sequencer
+  [[nodiscard]] std::vector<etcd::MovedWatcher> move_out();
+  void changed();  // the sequencer
 
  private:
   struct Watcher {
@@ -80,6 +81,7 @@ class Watches final : public etcd::WatchHub {
   etcd::WatchId last_id_ = 0;
   std::uint64_t last_life_ = 0;
   std::uint64_t switches_ = 0;
+  std::uint64_t moves_ = 0;  // of all watchers to the model
 };
 
 }  // namespace quorate::shard

@@ -32,6 +32,12 @@ def shards(pool: Pool, endpoints: str = '') -> list[Json]:
     return list(json.loads(done.stdout).get('shards', []))
 
 
+def at_rest(pool: Pool) -> list[Json]:
+    """The shards, if none is moving."""
+    listed = shards(pool)
+    return [] if any(name.endswith(')') for each in listed for name in each['replicas']) else listed
+
+
 def stream(endpoint: str, path: str, *requests: Json) -> Iterator[Json]:
     connection = http.client.HTTPConnection(endpoint, timeout=60)
     connection.request('POST', path, ''.join(map(json.dumps, requests)))
@@ -62,6 +68,7 @@ def test_a_keyspace_is_sharded_in_place_under_its_clients() -> None:
         lease = at.call('/v3/lease/grant', {'TTL': 600})['ID']
         for key in ('a', 'z'):
             at.call('/v3/kv/put', {'key': b64(key), 'lease': lease})
+        wait_for('n3 to have both', lambda: pool['n3'].at(pool.port).get('z') is not None)  # a watch does not wait for that
         watch = stream(f'{pool["n3"].host}:{pool.port}', '/v3/watch', {'create_request': EVERY_KEY})
         begun = int(next(watch)['header']['revision'])
         with Writer(pool, pool.port) as writer:
@@ -81,11 +88,22 @@ def test_a_keyspace_is_sharded_in_place_under_its_clients() -> None:
         assert revisions[:-1] == sorted(set(revisions)) and revisions[-1] == revisions[-2], 'a lease ends at one revision'
         assert {each['kv']['key'] for each in events} == {b64(key) for key in at.keys('w/') | {'a', 'z'}}
         assert len({each.at(pool.port).call('/v3/maintenance/hashkv', {'revision': begun})['hash'] for each in pool.running()}) == 1
-        for words, why in ((('merge', 'q'), 'no shard begins'), (('split', ''), 'empty key'), (('move', '99', '--from=n1', '--to=n2'), 'no such shard')):
+        for words, why in ((('merge', 'q'), 'no shard begins'), (('merge', ''), 'shard end'), (('split', ''), 'empty key'), (('move', '99', '--from=n1', '--to=n2'), 'no such shard')):
             assert why in pool.refused('shard', *words)
         assert 'trust their nodes' in pool.refused('keyspace', 'set', 'default', '--protocol', 'pbft').replace('trusts its', 'trust their')
         for node in pool.running():
             wait_for('replaced shards to be erased', lambda node=node: len(node.seats()) == 5, 60)  # with the directory
+        with Writer(pool, pool.port) as writer:
+            wait_for('a write', lambda: writer.acknowledged)
+            assert 'no shards' in pool.do('shard', 'end')
+        at = pool['n2'].at(pool.port)
+        last = int(at.call('/v3/kv/put', {'key': b64('last')})['header']['revision'])
+        while revisions[-1] < last:
+            revisions += [int(each['kv']['mod_revision']) for each in next(watch).get('events', [])]
+        assert len(set(revisions)) == len(revisions) - 1, 'the watcher has stayed'
+        assert len(at.call('/v3/kv/range', {**EVERY_KEY, 'revision': begun})['kvs']) == 3, 'the past came back'
+        assert int(at.call('/v3/kv/range', {**EVERY_KEY, 'count_only': True})['count']) == len(at.keys('w/')) + 2
+        wait_for('the shards to be erased', lambda: len(pool['n1'].seats()) == 1, 60)
 
 
 class Bank:
@@ -158,7 +176,7 @@ def test_a_bank_keeps_its_money_while_shards_split_and_nodes_are_killed() -> Non
 def test_a_shard_without_a_quorum_stops_only_what_touches_it() -> None:
     with Pool(folder('quorum'), keyspace='heartbeat = "50ms"\nelection_timeout = "400ms"\nshard_replicas = 1\n') as pool:
         pool.do('shard', 'split', 'h', 'p')
-        listed = shards(pool)
+        listed = wait_for('a shard at each node', lambda: (now := at_rest(pool)) and len({each['replicas'][0] for each in now}) == 3 and now, 60)
         lost = listed[2]['replicas'][0]
         key = next(key for key, each in zip('ai', listed) if each['replicas'] != [lost])
         pool[lost].kill()
@@ -166,8 +184,55 @@ def test_a_shard_without_a_quorum_stops_only_what_touches_it() -> None:
         assert 'shard 3 (keys from "p" on) does not answer' in pool.refused('put', 'z', 'v')
         assert 'shard 3 ' in txn(f'\nput {key} both\nput z both\n\n\n', '--endpoints', f'{pool.running()[0].host}:{pool.port}').stderr
         assert pool.do('get', key).split() == [key, 'v']
+        stuck = pool.refused('shard', 'move', '3', '--from', lost, '--to', pool.running()[0].name, '--wait=1')
+        assert 'shard 3 is still moving after 1 s' in stuck and 'no leader' in stuck, stuck
         pool[lost].start()
         wait_for('the shard', lambda: pool.verb('put', 'z', 'v').returncode == 0, 60)
+        wait_for('the move', lambda: at_rest(pool), 60)
+
+
+def test_each_node_serves_clients_and_takes_its_share_of_bytes_and_leaders() -> None:
+    def members() -> dict[str, Json]:
+        return {each.get('name', ''): each for each in pool['n1'].at(pool.port).call('/v3/cluster/member/list', {})['members']}
+
+    def is_even() -> bool:
+        listed = at_rest(pool)
+        heavy = [sum(name in each['replicas'] for each in listed if int(each.get('bytes', 0)) > 500_000) for name in pool.nodes]
+        leads = [sum(each.get('leader') == name for each in listed) for name in pool.nodes]
+        return sum(heavy) == 9 and max(heavy) - min(heavy) <= 1 and sum(leads) == 8 and 1 <= min(leads) and max(leads) <= 3
+
+    with Pool(folder('even')) as pool:
+        pool.do('shard', 'split', *'bcdefgh')
+        for key in 'abc':
+            pool['n1'].at(pool.port).put(key, 'x' * 900_000)
+        newcomer = pool.join('n4')
+        wait_for('a gateway', lambda: newcomer.at(pool.port).status()['header']['member_id'] == members().get('n4', {}).get('ID'), 60)
+        assert members()['n4']['isLearner'] and pool.places()['default'] == ['n1', 'n2', 'n3']
+        wait_for('a write there', lambda: newcomer.at(pool.port).put('z', 'v'))
+        wait_for('even shares', is_even, 90)
+        pool['n3'].kill()
+        pool.do('node', 'remove', 'n3')
+        wait_for('the gateway to get a vote', lambda: pool.places()['default'] == ['n1', 'n2', 'n4'], 60)
+        assert wait_for('a read', lambda: newcomer.at(pool.port).get('z')) == 'v'
+
+
+def test_the_full_disk_of_a_node_with_nothing_but_shards_raises_the_alarm() -> None:
+    os.makedirs(disk := folder('disk/n2'))
+    if subprocess.run(['mount', '-t', 'tmpfs', '-o', 'size=256m', 'tmpfs', disk], stderr=subprocess.DEVNULL).returncode:
+        print('skipped: a file system can not be mounted here')
+        return
+    try:
+        with Pool(folder('disk'), founders=1) as pool:
+            pool.join('n2')
+            pool.do('keyspace', 'set', 'default', '--pinned')  # so it gets no gateway
+            pool.do('shard', 'split', 'm')
+            with open(os.path.join(disk, 'ballast'), 'wb') as ballast:
+                os.posix_fallocate(ballast.fileno(), 0, shutil.disk_usage(disk).free - (20 << 20))
+            wait_for('the alarm', lambda: 'space exceeded' in pool.verb('put', 'k', 'v').stderr, 60)
+            os.remove(ballast.name)
+            wait_for('room', lambda: pool.do('alarm', 'disarm') is not None and pool.verb('put', 'k', 'v').returncode == 0, 60)
+    finally:
+        subprocess.run(['umount', disk])
 
 
 def test_shards_split_by_themselves_and_share_a_quota_and_a_snapshot() -> None:

@@ -58,7 +58,7 @@ class Core {
   // Null while the model has the keys. That may change between any two turns.
   [[nodiscard]] Shards* shards() { return shards_ != nullptr && shards_->active() ? shards_ : nullptr; }
   [[nodiscard]] models::etcd::WatchHub& watches() {
-    return shards() != nullptr ? shards_->watches() : model().watches();
+    return shards_ != nullptr ? shards_->watches() : model().watches();
   }
   // A small range, as fresh as the model, wherever the keys are. `done` may be called at once.
   void range(const etcdserverpb::RangeRequest& request, Shards::Done done) {

@@ -5,9 +5,12 @@
 #include <expected>
 #include <functional>
 #include <memory>
+#include <string_view>
+#include <vector>
 
 #include "models/etcd/caller.h"
 #include "models/etcd/etcd_model.h"
+#include "models/etcd/tables.h"
 #include "storage/engine.h"
 
 namespace quoratepb {
@@ -24,7 +27,25 @@ class Router;
 class Shards {
  public:
   using Done = std::move_only_function<void(models::etcd::Result)>;
-  using Gathered = std::expected<std::shared_ptr<const storage::Reader>, models::etcd::Result>;
+
+  // The whole keyspace at one revision.
+  struct Whole {
+    struct Event {
+      models::etcd::Position at;
+      bool deleted = false;
+      std::string_view key;
+      std::string_view tail;
+    };
+    struct Part {  // good during the call
+      std::vector<Event> events;
+      bool last = false;
+    };
+    using Take = std::move_only_function<void(const std::expected<Part, models::etcd::Result>&)>;
+
+    std::shared_ptr<const storage::Reader> rest;  // a state with all but keys and history
+    std::function<void(Take)> next;  // of the history, in order. After the last part comes the first again
+  };
+  using Gathered = std::expected<Whole, models::etcd::Result>;
 
   Shards() = default;
   Shards(const Shards&) = delete;
@@ -40,8 +61,9 @@ class Shards {
   // The keys as LeaseTimeToLiveResponse has them, if the caller may read them. Lease 0: it may read those of
   // all.
   virtual void lease_keys(const models::etcd::Caller& caller, std::int64_t lease, Done done) = 0;
-  virtual void gather(std::move_only_function<void(Gathered)> done) = 0;  // the whole state
-  [[nodiscard]] virtual models::etcd::WatchHub& watches() = 0;
+  virtual void gather(std::move_only_function<void(Gathered)> done) = 0;
+
+  [[nodiscard]] virtual models::etcd::WatchHub& watches() = 0;  // active or not: watchers move with the keys
 
   // quoratepb.Shards. The body of a result is the response.
   virtual void list(Done done) = 0;

@@ -16,7 +16,7 @@ constexpr std::size_t blob_bytes = 32U << 10U;
 // Of the state, measured at a time: others who wait for a thread come in between.
 constexpr std::size_t measured_at_once = 16U << 20U;
 
-// `gathered`: the state of a sharded keyspace, which has no rows of a replica.
+// `gathered`: of a sharded keyspace. It has no rows of a replica.
 std::shared_ptr<SnapshotWriter> begin(Backend& backend, std::shared_ptr<const storage::Reader> gathered) {
   auto state = backend.engine().snapshot();
   const auto applied = replica::State::read_applied(*state);
@@ -31,8 +31,13 @@ std::shared_ptr<SnapshotWriter> begin(Backend& backend, std::shared_ptr<const st
 
 class SnapshotStream final : public http::CallStream {
  public:
-  SnapshotStream(Core& core, http::Call& call, std::shared_ptr<SnapshotWriter> file)
-      : callers_(core.callers), user_(core.callers.name_of(call)), call_(&call), file_(std::move(file)) {
+  SnapshotStream(Core& core, http::Call& call, std::shared_ptr<SnapshotWriter> file,
+                 const Shards::Whole& of_shards)
+      : callers_(core.callers),
+        user_(core.callers.name_of(call)),
+        call_(&call),
+        file_(std::move(file)),
+        history_(of_shards.next) {
     core.fill(header_);
   }
 
@@ -47,10 +52,27 @@ class SnapshotStream final : public http::CallStream {
  private:
   void pump() {
     if (auto why = callers_.objection(user_, models::etcd::Need::root)) return call_->finish(std::move(*why));
-    while (measured_ && call_->has_room()) {
+    while (measured_ && !fetching_ && call_->has_room()) {
       if (sent_ == file_->bytes()) return finish();
+      if (history_ && buffer_.size() - at_ < blob_bytes) return fetch();
       send_blob();
     }
+  }
+
+  void fetch() {
+    fetching_ = true;
+    buffer_.erase(0, std::exchange(at_, 0));
+    const auto next = history_;  // the answer may end this stream
+    next([this, alive = std::weak_ptr(alive_)](
+             const std::expected<Shards::Whole::Part, models::etcd::Result>& part) {
+      if (alive.expired() || !call_->open()) return;
+      if (!part) return call_->finish(status_of(part.error()));
+      for (const auto& event : part->events)
+        file_->fill_event(buffer_, event.at, event.deleted, event.key, event.tail);
+      if (part->last) history_ = nullptr;
+      fetching_ = false;
+      pump();
+    });
   }
 
   void send_blob() {
@@ -86,12 +108,15 @@ class SnapshotStream final : public http::CallStream {
   std::string user_;
   http::Call* call_;
   std::shared_ptr<SnapshotWriter> file_;
+  std::function<void(Shards::Whole::Take)> history_;  // of shards, until all of it is in the file
+  bool fetching_ = false;
   bool measured_ = false;
   storage::Sha256 hash_;
   std::string buffer_;
   std::size_t at_ = 0;
   std::uint64_t sent_ = 0;
   etcdserverpb::ResponseHeader header_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 
 // A file that lacks rows would be found out when it is needed.
@@ -113,21 +138,35 @@ void measure(Core& core, const CallPtr& call, const std::shared_ptr<SnapshotWrit
                    [call] { return call->open(); });
 }
 
-void send_state(Core& core, const CallPtr& call, std::shared_ptr<const storage::Reader> gathered) {
-  const auto file = begin(core.backend(), std::move(gathered));
-  auto stream = std::make_unique<SnapshotStream>(core, *call, file);
+// Shards give their history twice, so that no node needs room for all of it.
+void measure_shards(Core& core, const CallPtr& call, const std::shared_ptr<SnapshotWriter>& file,
+                    SnapshotStream& stream, const Shards::Whole& whole) {
+  whole.next([&core, call, file, &stream,
+              whole](const std::expected<Shards::Whole::Part, models::etcd::Result>& part) {
+    if (!call->open()) return;
+    if (!part) return call->finish(status_of(part.error()));
+    for (const auto& event : part->events)
+      file->measure_event(event.at, event.deleted, event.key, event.tail);
+    part->last ? measure(core, call, file, stream) : measure_shards(core, call, file, stream, whole);
+  });
+}
+
+void send_state(Core& core, const CallPtr& call, const Shards::Whole& of_shards) {
+  const auto file = begin(core.backend(), of_shards.rest);
+  auto stream = std::make_unique<SnapshotStream>(core, *call, file, of_shards);
   SnapshotStream& measured = *stream;
   call->attach(std::move(stream));
-  if (call->open()) measure(core, call, file, measured);
+  if (!call->open()) return;
+  of_shards.next ? measure_shards(core, call, file, measured, of_shards)
+                 : measure(core, call, file, measured);
 }
 
 }  // namespace
 
 void send_snapshot(Core& core, const CallPtr& call) {
-  if (core.shards() == nullptr) return send_state(core, call, nullptr);
-  core.shards()->gather([&core, call](Shards::Gathered state) {
-    if (call->open())
-      state ? send_state(core, call, *std::move(state)) : call->finish(status_of(state.error()));
+  if (core.shards() == nullptr) return send_state(core, call, {});
+  core.shards()->gather([&core, call](const Shards::Gathered& whole) {
+    if (call->open()) whole ? send_state(core, call, *whole) : call->finish(status_of(whole.error()));
   });
 }
 

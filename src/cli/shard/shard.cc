@@ -49,13 +49,21 @@ void change_shards(const Command& command, const quoratepb::ShardChangeRequest& 
 }
 
 // The pool replaces a seat in steps, and the first of them is all that the call waits for.
-void await_shard_at_rest(const Command& command, std::uint64_t id) {
+void await_shard_at_rest(const Command& command, std::uint64_t id, std::chrono::seconds patience) {
   const auto cluster = command.connect();
+  const auto deadline = std::chrono::steady_clock::now() + patience;
   for (;; std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
     const auto listed = expect(cluster->call(shard_list_rpc, {}));
     const auto found = std::ranges::find(listed.shards(), id, &quoratepb::Shard::id);
     const auto moves = [](const std::string& replica) { return replica.ends_with(')'); };
     if (found == listed.shards().end() || std::ranges::none_of(found->replicas(), moves)) return;
+    if (std::chrono::steady_clock::now() < deadline) continue;
+    throw Failure{kError, fmt::format("shard {} is still moving after {} s: {}. {}. The pool goes on with "
+                                      "the move, and `quorate shard list` shows when it is over",
+                                      id, patience.count(), fmt::join(found->replicas(), ", "),
+                                      found->leader().empty()
+                                          ? "It has no leader: `quorate nodes` shows which nodes are down"
+                                          : "A copy takes as long as the shard is large")};
   }
 }
 
@@ -75,11 +83,12 @@ EXAMPLES
   quoratepb::ShardChangeRequest request;
   std::vector<std::string> keys;
   std::uint64_t id = 0;
+  std::uint32_t wait = 600;
   std::string from;
   std::string to;
   const auto changed = [&] {
     change_shards(command, request);
-    if (request.has_move()) await_shard_at_rest(command, id);
+    if (request.has_move()) await_shard_at_rest(command, id, std::chrono::seconds(wait));
     return list_shards(command);
   };
   const auto split = [&] {
@@ -93,6 +102,8 @@ EXAMPLES
   command
       .sub("merge", "Join the shard that begins with this key to the one before it.",
            [&] {
+             if (from.empty())
+               throw Failure{kError, "no shard is before the first one. `quorate shard end` joins all"};
              request.set_merge(from);
              return changed();
            })
@@ -107,6 +118,11 @@ EXAMPLES
   move.add_option("shard", id, "its number")->required();
   move.add_option("--from", from, "the node that gives it up")->required();
   move.add_option("--to", to, "the node that gets it")->required();
+  move.add_option("--wait", wait, "fail if it is not over after so many seconds (600)")->type_name("SECONDS");
+  command.sub("end", "Bring all keys back into one group, which has no shards.", [&] {
+    request.set_merge("");
+    return changed();
+  });
   command.sub("begin", "Put all keys into one shard, as transactions across keyspaces need.", split);
   return command.run(std::move(args));
 }

@@ -62,7 +62,12 @@ std::optional<Bytes> Implementation::begin(const Bytes& command, storage::Transa
   const auto op = all.empty() ? Op() : static_cast<Op>(all.front());
   if (op == Op::extension && extension_ && !batch_ && !agreed_time_ && !signers_.restricted()) {
     pace.spend(Pace::of_a_command);
+    const bool was_sharded = sharded();
     body_ = extension_->execute(command.slice(command.size() - all.size() + 1), txn).str();
+    if (was_sharded && !sharded()) {  // the keys have come back, and neither counts nor watchers were told
+      census_ = std::make_shared<storage::Census>(state_.revision);
+      changes_complete_ = false;
+    }
     if (!extension_->has_work()) return result(Error::none);
   }
   if (held() && ((op >= Op::put && op <= Op::compact) || op == Op::lease_revoke || op == Op::signed_batch))

@@ -67,8 +67,12 @@ std::optional<std::string> Hub::looked_up(const Change& change) const {
 }
 
 WatchId Hub::add(WatchSpec spec, std::move_only_function<void()> ready) {
+  add(++last_id_, std::move(spec), std::move(ready));
+  return last_id_;
+}
+
+void Hub::add(WatchId id, WatchSpec spec, std::move_only_function<void()> ready) {
   if (spec.key.empty()) spec.key.assign(1, '\0');  // as etcd has it: the first key there can be
-  const WatchId id = ++last_id_;
   Watcher& watcher = watchers_[id];
   watcher.id = id;
   watcher.range = KeyRange::of(spec.key, spec.range_end);
@@ -77,7 +81,6 @@ WatchId Hub::add(WatchSpec spec, std::move_only_function<void()> ready) {
   watcher.spec = std::move(spec);
   watcher.ready = std::move(ready);
   if (!watcher.lagging) index(watcher);
-  return id;
 }
 
 void Hub::remove(WatchId id) {
@@ -99,6 +102,18 @@ std::vector<MovedWatcher> Hub::move_out(std::int64_t revision) {
   }
   watchers_.clear();
   return moved;
+}
+
+void Hub::move_in(std::vector<MovedWatcher> moved) {
+  for (MovedWatcher& each : moved) add(each.id, std::move(each.spec), std::move(each.ready));
+}
+
+void Hub::wake_lagging() {
+  std::vector<WatchId> ids;
+  for (const auto& [id, watcher] : watchers_) {
+    if (watcher.lagging) ids.push_back(id);
+  }
+  notify(ids);
 }
 
 void Hub::index(Watcher& watcher) {

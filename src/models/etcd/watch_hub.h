@@ -43,6 +43,8 @@ class Hub final : public WatchHub {
     return synced(id) ? revision_ : 0;
   }
   [[nodiscard]] std::vector<MovedWatcher> move_out(std::int64_t revision);  // of the last change here
+  void move_in(std::vector<MovedWatcher> moved);  // they are told nothing before wake_lagging()
+  void wake_lagging();
   [[nodiscard]] std::size_t size() const override { return watchers_.size(); }
 
   // The first of the changes of a command that is not through yet, up to about `most` times that one of them
@@ -92,6 +94,7 @@ class Hub final : public WatchHub {
   [[nodiscard]] bool level(const Watcher& watcher) const {
     return !watcher.lagging && watcher.head == watcher.queue.size();
   }
+  void add(WatchId id, WatchSpec spec, std::move_only_function<void()> ready);
   // How often one of them was put in a queue.
   std::size_t hand_out(const Change& change);
   void enqueue(Watcher& watcher, Encoder& encoder);

@@ -122,8 +122,12 @@ Future<std::string> GatewayHost::create_group(shard::ShardId id) {
       at_home([id](const ShardGroups& groups, replica::Done tell) { groups.create(id, std::move(tell)); }));
 }
 
-void GatewayHost::keep_groups(std::vector<shard::ShardId> kept, shard::ShardId below) {
-  node_.post([groups = groups_, kept = std::move(kept), below] { groups->keep(kept, below); });
+// A gateway copies the first group, so there are none while that has keys.
+void GatewayHost::keep_groups(std::map<shard::ShardId, std::uint64_t> kept, shard::ShardId below) {
+  const auto& root = static_cast<shard::Sequencer&>(*model_.extension());
+  const bool gateways = root.count() > 1 && root.state().bytes == 0 && !root.going_home();
+  node_.post(
+      [groups = groups_, kept = std::move(kept), below, gateways] { groups->keep(kept, below, gateways); });
 }
 
 }  // namespace quorate::server

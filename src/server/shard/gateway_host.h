@@ -30,7 +30,7 @@ class GatewayHost final : public shard::Host {
   shard::Future<Answer> send_abroad(std::uint64_t keyspace, Bytes command) override;
   shard::Future<std::string> permit_shards() override;
   shard::Future<std::string> create_group(shard::ShardId id) override;
-  void keep_groups(std::vector<shard::ShardId> kept, shard::ShardId below) override;
+  void keep_groups(std::map<shard::ShardId, std::uint64_t> kept, shard::ShardId below) override;
 
  private:
   struct Expected {

@@ -26,6 +26,13 @@ cluster::Router::Routed routed_to(ShardGroups::Tell tell) {
       [tell = std::move(tell)](replica::Outcome<Bytes> result, NodeId) mutable { tell(std::move(result)); };
 }
 
+// Each change of a row goes to all nodes.
+bool is_news(std::uint64_t bytes, std::uint64_t known) {
+  constexpr std::uint64_t little = 64U << 10U;
+  return bytes != 0 &&
+         (known == 0 || std::max(bytes, known) - std::min(bytes, known) > std::max(known / 8, little));
+}
+
 }  // namespace
 
 const cluster::KeyspaceRow* ShardGroups::own() const {
@@ -65,43 +72,56 @@ void ShardGroups::create(std::uint64_t shard, Tell tell) const {
 }
 
 // Shards also follow their keyspace to another protocol.
-void ShardGroups::keep(const std::vector<std::uint64_t>& kept, std::uint64_t below) const {
+void ShardGroups::keep(const std::map<std::uint64_t, std::uint64_t>& kept, std::uint64_t below,
+                       bool gateways) const {
   constexpr std::size_t most_at_once = 16;
   const cluster::KeyspaceRow* whose = own();
   if (whose == nullptr) return;
   std::vector<cluster::Change> changes;
+  if (whose->gateways != gateways)
+    changes.emplace_back(cluster::Amend{.serial = whose->serial, .gateways = gateways});
   for (const auto& [serial, row] : pool->atlas().keyspaces()) {
     const auto group = cluster::ShardGroup::of(row.spec);
     if (!group || group->keyspace != whose->serial || changes.size() == most_at_once) continue;
-    if (group->id < below && !std::ranges::binary_search(kept, group->id)) {
+    const auto bytes = kept.find(group->id);
+    if (group->id < below && bytes == kept.end()) {
       changes.emplace_back(cluster::Drop{serial});
     } else if (row.runs != whose->runs && row.next_protocol.empty()) {
       changes.emplace_back(cluster::Amend{.serial = serial, .protocol = whose->runs});
+    } else if (bytes != kept.end() && is_news(bytes->second, row.bytes)) {
+      changes.emplace_back(cluster::Amend{.serial = serial, .bytes = bytes->second});
     }
   }
   for (cluster::Change& change : changes) pool->change(std::move(change), [](const auto&) {});
 }
 
-void ShardGroups::move(const quoratepb::ShardMove& move, Tell tell) const {
-  pool->refresh(
-      [*this, move, tell = std::move(tell)](const std::expected<void, cluster::Refusal>& fresh) mutable {
-        if (!fresh) return tell(Bytes::copy(fresh.error().words));
-        const cluster::Atlas& atlas = pool->atlas();
-        const cluster::KeyspaceRow* row = row_of(move.shard());
-        if (row == nullptr)
-          return tell(Bytes::literal("there is no such shard: `quorate shard list` shows them"));
-        const cluster::NodeRow* from = move.from().empty() ? nullptr : atlas.node_named(move.from());
-        const cluster::NodeRow* to = move.to().empty() ? nullptr : atlas.node_named(move.to());
-        if (from == nullptr || to == nullptr)
-          return tell(Bytes::literal("there is no such node: `quorate nodes` lists them"));
-        const cluster::Seat* seat = atlas.seat_at(*row, from->id);
-        if (seat == nullptr) return tell(Bytes::copy("the shard has no replica at " + from->machine.name));
-        if (atlas.seat_at(*row, to->id) != nullptr)
-          return tell(Bytes::copy("the shard has a replica at " + to->machine.name + " already"));
-        if (row->moving()) return tell(Bytes::literal("the shard is moving: wait for that"));
-        if (!pool->pulse().alive(to->id)) return tell(Bytes::copy(to->machine.name + " does not answer"));
-        pool->change(cluster::Move{row->serial, row->version, to->id, seat->id}, telling(std::move(tell)));
-      });
+void ShardGroups::move(const quoratepb::ShardMove& move, Tell tell, int tries) const {
+  pool->refresh([*this, move, tries,
+                 tell = std::move(tell)](const std::expected<void, cluster::Refusal>& fresh) mutable {
+    if (!fresh) return tell(Bytes::copy(fresh.error().words));
+    const cluster::Atlas& atlas = pool->atlas();
+    const cluster::KeyspaceRow* row = row_of(move.shard());
+    if (row == nullptr)
+      return tell(Bytes::literal("there is no such shard: `quorate shard list` shows them"));
+    const cluster::NodeRow* from = move.from().empty() ? nullptr : atlas.node_named(move.from());
+    const cluster::NodeRow* to = move.to().empty() ? nullptr : atlas.node_named(move.to());
+    if (from == nullptr || to == nullptr)
+      return tell(Bytes::literal("there is no such node: `quorate nodes` lists them"));
+    const cluster::Seat* seat = atlas.seat_at(*row, from->id);
+    if (seat == nullptr) return tell(Bytes::copy("the shard has no replica at " + from->machine.name));
+    if (atlas.seat_at(*row, to->id) != nullptr)
+      return tell(Bytes::copy("the shard has a replica at " + to->machine.name + " already"));
+    if (row->moving()) return tell(Bytes::literal("the shard is moving: wait for that"));
+    if (!pool->pulse().alive(to->id)) return tell(Bytes::copy(to->machine.name + " does not answer"));
+    // The pool notes the shard's size and its leader in the same row.
+    pool->change(cluster::Move{row->serial, row->version, to->id, seat->id},
+                 [*this, move, tries,
+                  tell = std::move(tell)](const std::expected<void, cluster::Refusal>& moved) mutable {
+                   if (!moved && moved.error().final && tries > 1)
+                     return this->move(move, std::move(tell), tries - 1);
+                   telling(std::move(tell))(moved);
+                 });
+  });
 }
 
 void ShardGroups::send(std::uint64_t shard, cluster::Asked::Kind kind, Bytes request, Tell tell) const {

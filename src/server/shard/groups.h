@@ -2,6 +2,7 @@
 #pragma once
 
 #include <expected>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -20,8 +21,9 @@ struct ShardGroups {
 
   void permit(Tell tell) const;
   void create(std::uint64_t shard, Tell tell) const;
-  void keep(const std::vector<std::uint64_t>& kept, std::uint64_t below) const;
-  void move(const quoratepb::ShardMove& move, Tell tell) const;
+  void keep(const std::map<std::uint64_t, std::uint64_t>& kept, std::uint64_t below,
+            bool gateways) const;  // see shard::Host
+  void move(const quoratepb::ShardMove& move, Tell tell, int tries = 5) const;
   void send(std::uint64_t shard, cluster::Asked::Kind kind, Bytes request, Tell tell) const;
   void send_abroad(cluster::Serial other, Bytes command, Tell tell) const;
   void places(Tell tell) const;  // a ShardListResponse with leaders and replicas

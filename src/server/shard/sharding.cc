@@ -26,7 +26,7 @@ shard::Settings gateway_settings(const Keyspace& config) {
   return {registry::for_shards(),
           std::max<Duration>(500ms, 2 * config.election_timeout),
           std::max<Duration>(4s, 8 * config.election_timeout),
-          {shards.automatic, shards.least, shards.bytes, shards.load}};
+          {shards.automatic, shards.least, shards.bytes, shards.load, true}};
 }
 
 EtcdResult stopped_result() {
@@ -84,7 +84,9 @@ class RealSharding final : public Sharding {
   }
   [[nodiscard]] bool active() const override { return root_.sharded(); }
   [[nodiscard]] bool untouched() const override { return root_.untouched(); }
-  [[nodiscard]] models::etcd::WatchHub& watches() override { return gateway().watches(); }
+  [[nodiscard]] models::etcd::WatchHub& watches() override {
+    return gateway_ || active() ? gateway().watches() : host_.model().watches();
+  }
 
   // A write may reach the log just behind the switch to shards.
   void propose(Bytes command, replica::Done done) override {
@@ -137,7 +139,7 @@ class RealSharding final : public Sharding {
   }
   void gather(std::move_only_function<void(Gathered)> done) override {
     Owed<Gathered> owed(std::move(done), std::unexpected(stopped_result()));
-    if (!host_.closed()) shard::then(gateway().reads().gather(), std::move(owed));
+    if (!host_.closed()) shard::then(gathered(), std::move(owed));
   }
   void list(Done done) override {
     answer([&] { return listed(); }, std::move(done));
@@ -189,6 +191,28 @@ class RealSharding final : public Sharding {
     co_return shard::Nothing();
   }
 
+  shard::Future<Gathered> gathered() {
+    const auto begun = co_await gateway().begin_export();
+    if (!begun) co_return std::unexpected(begun.error());
+    Whole whole{(*begun)->rest(), nullptr};
+    whole.next = [this, exported = *begun](Whole::Take take) {
+      host_.closed() ? take(std::unexpected(stopped_result())) : void(read_on(exported, std::move(take)));
+    };
+    co_return whole;
+  }
+  static shard::Future<shard::Nothing> read_on(std::shared_ptr<shard::Export> exported, Whole::Take take) {
+    using Taken = std::expected<Whole::Part, EtcdResult>;
+    Owed<Taken> owed(std::move(take), std::unexpected(stopped_result()));
+    const auto read = co_await exported->next();
+    Whole::Part part{{}, read && read->last};
+    for (std::size_t i = 0; read && i < read->events.size(); ++i) {
+      const shard::Event& event = read->events[i];
+      part.events.push_back({event.at, event.deleted, event.key, event.tail});
+    }
+    owed(read ? Taken(std::move(part)) : std::unexpected(read.error()));
+    co_return shard::Nothing();
+  }
+
   shard::Future<EtcdResult> keys_of(shard::Who who, std::int64_t lease) {
     if (lease == 0 && !gateway().restricts(who)) co_return EtcdResult();
     const auto keys = co_await gateway().lease_keys(who, lease);
@@ -226,7 +250,9 @@ class RealSharding final : public Sharding {
     std::optional<shard::Future<std::string>> changing;
     if (request.has_split())
       changing = gateway().split({request.split().keys().begin(), request.split().keys().end()});
-    if (request.has_merge()) changing = gateway().merge(request.merge());
+    // The first shard begins with the empty key, and only the first group is before it.
+    if (request.has_merge())
+      changing = request.merge().empty() ? gateway().bring_home() : gateway().merge(request.merge());
     if (request.has_move() && !root_.serves(request.move().shard()))
       co_return shard::refusal("there is no such shard: `quorate shard list` shows them");
     if (request.has_move()) {

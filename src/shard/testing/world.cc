@@ -202,9 +202,9 @@ Future<std::string> Node::create_group(ShardId shard) {
   co_return std::string();
 }
 
-void Node::keep_groups(std::vector<ShardId> kept, ShardId below) {
+void Node::keep_groups(std::map<ShardId, std::uint64_t> kept, ShardId below) {
   for (const auto& [shard, group] : keyspace_.shards)
-    group->dropped = group->dropped || (shard < below && std::ranges::count(kept, shard) == 0);
+    group->dropped = group->dropped || (shard < below && !kept.contains(shard));
 }
 
 Future<Result> Node::execute(Bytes command) {

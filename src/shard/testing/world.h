@@ -86,9 +86,7 @@ class Node final : public Host {
   Future<Result> execute(Bytes command);
   Future<Result> read(etcdserverpb::TxnRequest txn);
   Future<Result> read(etcdserverpb::RangeRequest range);
-  [[nodiscard]] etcd::WatchHub& watches() {
-    return root().sharded() ? gateway->watches() : model().watches();
-  }
+  [[nodiscard]] etcd::WatchHub& watches() { return gateway ? gateway->watches() : model().watches(); }
   [[nodiscard]] Sequencer& root() { return static_cast<Sequencer&>(*model().extension()); }
 
   [[nodiscard]] Instant now() const override;
@@ -102,7 +100,7 @@ class Node final : public Host {
   Future<Answer> send_abroad(std::uint64_t keyspace, Bytes command) override;
   Future<std::string> permit_shards() override;
   Future<std::string> create_group(ShardId shard) override;
-  void keep_groups(std::vector<ShardId> kept, ShardId below) override;
+  void keep_groups(std::map<ShardId, std::uint64_t> kept, ShardId below) override;
 
  private:
   Future<Answer> call(Group* group, std::size_t replica, Way way, Bytes request,

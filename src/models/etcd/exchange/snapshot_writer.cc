@@ -60,8 +60,17 @@ class SnapshotWriter::Pairs {
   }
 
   void row(storage::Table table, std::string_view key, std::string_view value) {
-    if (table == table::history) event(key, value);
     if (table == table::leases) lease(key, value);
+    if (table != table::history) return;
+    const EventView seen = decode_event(value);
+    event(history_position(key), seen.deleted, seen.key, seen.tail);
+  }
+  void event(Position at, bool deleted, std::string_view key, std::string_view tail) {
+    pair_.clear();
+    wire::append_bytes(pair_, 1, key);
+    if (!deleted) pair_.append(tail);
+    writer_.put(revision_key(at, deleted), pair_);
+    newest_ = at.revision;
   }
   storage::bolt::Plan finish() {
     begin_leases();
@@ -77,16 +86,6 @@ class SnapshotWriter::Pairs {
       if (bucket == name) return;
       for (const auto& [key, value] : pairs) writer_.put(key, value);
     }
-  }
-
-  void event(std::string_view key, std::string_view row) {
-    const Position at = history_position(key);
-    const EventView event = decode_event(row);
-    pair_.clear();
-    wire::append_bytes(pair_, 1, event.key);
-    if (!event.deleted) pair_.append(event.tail);
-    writer_.put(revision_key(at, event.deleted), pair_);
-    newest_ = at.revision;
   }
 
   // A revision that no event has, because a restore made it up, is told as etcd's own tool tells it.
@@ -190,13 +189,21 @@ void SnapshotWriter::add_meta(const Origin& origin) {
   if (swept > 0) meta[std::string(compaction_done)] = revision_key({swept, 0});
 }
 
+void SnapshotWriter::begin_measuring() {
+  if (walk_) return;
+  std::vector<storage::Table> all;
+  for (std::size_t i = 0; i < storage::table_count; ++i) all.push_back(static_cast<storage::Table>(i));
+  walk_ = std::make_unique<Walk>(*state_, std::move(all));
+  pairs_ = std::make_unique<Pairs>(small_, told_, [](std::string_view) {}, nullptr);
+}
+
+void SnapshotWriter::measure_event(Position at, bool deleted, std::string_view key, std::string_view tail) {
+  begin_measuring();
+  pairs_->event(at, deleted, key, tail);
+}
+
 bool SnapshotWriter::measure(std::size_t bytes) {
-  if (!walk_) {
-    std::vector<storage::Table> all;
-    for (std::size_t i = 0; i < storage::table_count; ++i) all.push_back(static_cast<storage::Table>(i));
-    walk_ = std::make_unique<Walk>(*state_, std::move(all));
-    pairs_ = std::make_unique<Pairs>(small_, told_, [](std::string_view) {}, nullptr);
-  }
+  begin_measuring();
   const bool through =
       walk_->go_on(bytes, [this](storage::Table table, std::string_view key, std::string_view value) {
         inspection_->row(table, key, value);
@@ -210,13 +217,24 @@ bool SnapshotWriter::measure(std::size_t bytes) {
   return true;
 }
 
+void SnapshotWriter::begin_filling() {
+  if (walk_) return;
+  walk_ = std::make_unique<Walk>(*state_, std::vector{table::history, table::leases});
+  pairs_ =
+      std::make_unique<Pairs>(small_, told_, [this](std::string_view page) { out_->append(page); }, &plan_);
+}
+
+void SnapshotWriter::fill_event(std::string& out, Position at, bool deleted, std::string_view key,
+                                std::string_view tail) {
+  out_ = &out;
+  begin_filling();
+  pairs_->event(at, deleted, key, tail);
+  out_ = nullptr;
+}
+
 void SnapshotWriter::fill(std::string& out, std::size_t bytes) {
   out_ = &out;
-  if (!walk_) {
-    walk_ = std::make_unique<Walk>(*state_, std::vector{table::history, table::leases});
-    pairs_ =
-        std::make_unique<Pairs>(small_, told_, [this](std::string_view page) { out_->append(page); }, &plan_);
-  }
+  begin_filling();
   while (!done_ && out.size() < bytes) {
     done_ = walk_->go_on(1, [this](storage::Table table, std::string_view key, std::string_view value) {
       pairs_->row(table, key, value);

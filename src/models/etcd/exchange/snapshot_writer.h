@@ -44,11 +44,18 @@ class SnapshotWriter {
   void fill(std::string& out, std::size_t bytes);
   [[nodiscard]] bool done() const { return done_; }
 
+  // History that `state` does not have. All of it is given in order before measure(), and again before
+  // fill().
+  void measure_event(Position at, bool deleted, std::string_view key, std::string_view tail);
+  void fill_event(std::string& out, Position at, bool deleted, std::string_view key, std::string_view tail);
+
  private:
   using Buckets = std::map<std::string, std::map<std::string, std::string>, std::less<>>;
   class Walk;
   class Pairs;
 
+  void begin_measuring();
+  void begin_filling();
   void add_users();
   void add_alarms();
   void add_members(const Origin& origin);
