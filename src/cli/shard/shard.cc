@@ -123,7 +123,7 @@ EXAMPLES
     request.set_merge("");
     return changed();
   });
-  command.sub("begin", "Put all keys into one shard, as transactions across keyspaces need.", split);
+  command.sub("begin", "Put all keys into one shard.", split);
   return command.run(std::move(args));
 }
 
