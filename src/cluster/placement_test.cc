@@ -32,6 +32,15 @@ TEST(Placement, ANewNodeTakesItsShareAndNoMoreMoves) {
   for (const auto& [id, row] : pool.atlas.nodes()) EXPECT_NEAR(pool.load(id), 123 / 4.0, 1);
 }
 
+TEST(Placement, ThreeThousandKeyspacesSpreadOverThreeHundredNodesAndStayThere) {
+  TestPool pool("abc");
+  for (int n = 3; n < 200; ++n) pool.join(static_cast<char>('a' + n % 3));
+  for (int n = 0; n < 3000; ++n) pool.create("k" + std::to_string(n));
+  for (int n = 200; n < 300; ++n) pool.join(static_cast<char>('a' + n % 3));
+  EXPECT_LE(pool.settle(), 3100) << "the newcomers' share is 3,000";
+  for (const auto& [id, row] : pool.atlas.nodes()) EXPECT_NEAR(pool.load(id), 30, 1);
+}
+
 void add_shard(TestPool& pool, std::uint64_t id, std::uint64_t bytes) {
   pool.must(Create{
       {.name = ShardGroup{directory_serial, id}.name(), .model = std::string(shard_model), .replicas = 3},
@@ -61,7 +70,7 @@ TEST(Placement, ThreeThousandShardsSpreadOverThreeHundredNodesAndStayThere) {
   for (int n = 3; n < 200; ++n) pool.join(static_cast<char>('a' + n % 3));
   for (std::uint64_t n = 0; n < 3000; ++n) add_shard(pool, n, rng.between(64, 256) << 20U);
   for (int n = 200; n < 300; ++n) pool.join(static_cast<char>('a' + n % 3));
-  EXPECT_LE(pool.settle(), 3300) << "the newcomers' share is 3,000";
+  EXPECT_LE(pool.settle(), 4500) << "the newcomers' share is 3,000, and unequal sizes take further moves";
   for (const auto& [id, share] : shares_of(pool.atlas)) {
     EXPECT_NEAR(share.mebibytes, 30 * 160, 320);
     EXPECT_NEAR(share.leads, 10, 2);
