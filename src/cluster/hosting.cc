@@ -177,6 +177,7 @@ bool Hosting::let_go() {
     }
     site_->node.erase(id, held.state);
     holds_.erase(held.serial);
+    taken_up_ = 0;  // the keyspace may have a later seat here
     at = held_.erase(at);
   }
   return any;
@@ -199,8 +200,9 @@ void Hosting::close(KeyspaceId id, Held& held) {
 
 bool Hosting::take_up() {
   int opened = 0;
-  for (const auto& [serial, row] : site_->atlas.keyspaces()) {
-    if (holds_.contains(serial)) continue;
+  for (const KeyspaceRow* changed : site_->atlas.changed_since(taken_up_)) {
+    const KeyspaceRow& row = *changed;
+    if (holds_.contains(row.serial)) continue;
     if (node::Keyspace* own = row.from_file ? site_->node.keyspace(row.spec.name) : nullptr) {
       hold(row, site_->self(), own);
       site_->settle_soon();  // it may be over already
@@ -211,10 +213,11 @@ bool Hosting::take_up() {
     if (seat == nullptr || seat->id == site_->self()) continue;
     if (opened++ >= opened_at_a_stretch) {
       site_->settle_soon();
-      break;
+      return true;
     }
     open(row, seat->id);
   }
+  taken_up_ = site_->atlas.version();
   return opened != 0;
 }
 

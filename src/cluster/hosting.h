@@ -48,6 +48,7 @@ class Hosting {
   std::map<KeyspaceId, Held> held_;
   std::set<Serial> holds_;             // of those
   std::set<KeyspaceId> failed_early_;  // before they were held
+  Version taken_up_ = 0;               // no row up to this one has a seat here that is not held
   std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 

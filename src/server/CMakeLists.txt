@@ -21,7 +21,7 @@ quorate_library(server
     far/far_keyspace.cc far/place_text.cc
     pool/admin.cc pool/door.cc pool/joining.cc pool/refounding.cc pool/report.cc pool/setup.cc
     pool/vigil.cc
-    shard/gateway_host.cc shard/groups.cc shard/sharding.cc
+    shard/disk_watch.cc shard/gateway_host.cc shard/groups.cc shard/sharding.cc
     consul/consul_checks.cc consul/consul_client.cc consul/consul_failover.cc consul/consul_keyspace.cc
     consul/consul_links.cc consul/consul_pool_calls.cc consul/consul_presence.cc consul/consul_servers.cc
     consul/consul_uplink.cc consul/consul_verdicts.cc

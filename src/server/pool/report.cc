@@ -35,7 +35,7 @@ void describe(quoratepb::PoolKeyspace& to, const cluster::KeyspaceRow& row, cons
   to.set_from_file(row.from_file);
   to.set_pinned(row.pinned);
   for (const cluster::Seat& seat : row.seats) {
-    if (seat.stage == cluster::Stage::gone) continue;
+    if (seat.stage == cluster::Stage::gone || seat.gateway) continue;
     const NodeId node = atlas.node_of(seat.id);
     const auto load = loads.find(node);
     auto& replica = *to.add_replicas();
