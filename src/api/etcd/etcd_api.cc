@@ -29,7 +29,8 @@ namespace quorate::api::etcd {
 namespace {
 
 http::Stake stake_of_page(std::string_view path) {
-  const bool tells = path == "/metrics" || path.starts_with("/debug/") || path.starts_with("/log/");
+  const bool tells =
+      path == "/metrics" || path == "/place" || path.starts_with("/debug/") || path.starts_with("/log/");
   return tells ? http::Stake::answer : http::Stake::nothing;
 }
 
