@@ -6,6 +6,7 @@
 #include "api/proto/shards.pb.h"
 #include "cluster/rules.h"
 #include "cluster/shard_groups.h"
+#include "cluster/witnesses.h"
 #include "core/codec.h"
 #include "registry/pool.h"
 #include "server/pool/setup.h"
@@ -53,7 +54,9 @@ const cluster::KeyspaceRow* ShardGroups::row_of(std::uint64_t shard) const {
 void ShardGroups::permit(Tell tell) const {
   pool->refresh([*this, tell = std::move(tell)](const std::expected<void, cluster::Refusal>& fresh) mutable {
     if (!fresh) return tell(Bytes::copy(fresh.error().words));
-    const std::size_t nodes = pool->atlas().count(cluster::Duty::active);
+    const cluster::KeyspaceRow* whose = own();
+    const std::size_t nodes = whose != nullptr ? cluster::room_for(pool->atlas(), *whose, replicas)
+                                               : pool->atlas().count(cluster::Duty::active);
     tell(replicas <= nodes ? Bytes() : Bytes::copy("shard_replicas asks for more nodes than the pool has"));
   });
 }
