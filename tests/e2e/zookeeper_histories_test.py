@@ -158,6 +158,15 @@ def lose_nothing(_: Server) -> None:
     pass
 
 
+def drop_a_log_without_a_transaction(server: Server) -> None:
+    """The kill may come just after a log was begun. Harm to the one before it would then be harm to the last."""
+    with open(last := server.files('log')[-1], 'rb') as file:
+        content = file.read()
+    size = int.from_bytes(content[24:28], 'big')
+    if size == 0 or content[28 + size:29 + size] != b'B':
+        os.remove(last)
+
+
 def tear_the_last_files(server: Server) -> None:
     snapshot = server.files('snapshot')[-1]
     os.truncate(snapshot, os.path.getsize(snapshot) // 2)
@@ -273,7 +282,9 @@ def history_of(seed: int) -> Callable[[], None]:
                 if not os.path.basename(path).startswith('snapshot.0'):
                     os.remove(path)
             replayed = from_the_start.tree_under(THEIRS)
-            for harm in (lose_nothing, tear_the_last_files, lose_all_snapshots, damage_a_record):
+            compare(history, lose_nothing, replayed)
+            drop_a_log_without_a_transaction(history)
+            for harm in (tear_the_last_files, lose_all_snapshots, damage_a_record):
                 compare(history, harm, replayed)
             if history.log_apart:
                 compare(history, put_a_log_among_the_snapshots, replayed)
