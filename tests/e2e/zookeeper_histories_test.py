@@ -205,6 +205,11 @@ def compare(history: Server, harm: Callable[[Server], None], replayed: Tree | No
     harm(theirs)
     harm(ours)
     expected = theirs.tree_under(THEIRS)
+    # A snapshot that was taken under load may lack an access list, and ZooKeeper then does not start (ZOOKEEPER-4846).
+    if expected is None and harm in (lose_nothing, tear_the_last_files):
+        print(f'        {harm.__name__}: ZooKeeper fails on a snapshot of its own; the whole log decides')
+        expected = replayed
+        assert expected is not None
     taken, said = ours.take_over()
     assert taken == (expected is not None), f'{harm.__name__}: ZooKeeper {"starts" if expected else "refuses"}; {said}'
     if not taken:
@@ -277,14 +282,13 @@ def history_of(seed: int) -> Callable[[], None]:
                 load(stranger, draw, 2)
             assert 'of different ensembles' in quorate('import', 'zookeeper', history.data, stranger.data, '--log-dir', history.log,
                                                        '--log-dir', stranger.log, '--config', stranger.config)[1]
+            drop_a_log_without_a_transaction(history)
             from_the_start = history.copy()
             for path in from_the_start.files('snapshot'):
                 if not os.path.basename(path).startswith('snapshot.0'):
                     os.remove(path)
             replayed = from_the_start.tree_under(THEIRS)
-            compare(history, lose_nothing, replayed)
-            drop_a_log_without_a_transaction(history)
-            for harm in (tear_the_last_files, lose_all_snapshots, damage_a_record):
+            for harm in (lose_nothing, tear_the_last_files, lose_all_snapshots, damage_a_record):
                 compare(history, harm, replayed)
             if history.log_apart:
                 compare(history, put_a_log_among_the_snapshots, replayed)
