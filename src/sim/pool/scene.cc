@@ -15,7 +15,8 @@ Plot Plot::draw(const Options& options, Rng& rng) {
   };
   Plot plot;
   plot.large = options.nodes > 20 || options.keyspaces + options.shards > 50;
-  plot.segment_bytes = plot.large ? (256U + options.shards / 2) << 10U : 16U << 10U;
+  // A log that is too short for its keyspaces wakes them for checkpoints, again and again.
+  plot.segment_bytes = (plot.large ? 256U + options.shards / 2 : 16U + 4 * options.shards) << 10U;
   plot.sturdy = plot.large || rng.chance(0.7);
   plot.founders = plot.sturdy ? (rng.chance(0.8) ? 3 : 5) : between(1, 4);
   if (options.nodes != 0 && options.nodes < 5) {
