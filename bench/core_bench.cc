@@ -15,7 +15,7 @@
 #include "api/proto/rpc.pb.h"
 #include "core/codec.h"
 #include "core/replicated_log.h"
-#include "models/etcd/etcd_model.h"
+#include "etcd/model/etcd_model.h"
 #include "registry/registry.h"
 #include "replica/messages.h"
 #include "storage/memory_engine.h"

@@ -22,6 +22,27 @@ target_include_directories(quorate_options INTERFACE $<INSTALL_INTERFACE:${QUORA
                                                      $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 target_compile_features(quorate_options INTERFACE cxx_std_23)
 
+# Programs that take this tree as a part of theirs find the forwarding headers too.
+set(forwarding ${PROJECT_BINARY_DIR}/forwarding)
+if(NOT PROJECT_IS_TOP_LEVEL)
+  target_include_directories(quorate_options INTERFACE $<BUILD_INTERFACE:${forwarding}>)
+endif()
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS cmake/installed_headers.txt)
+file(STRINGS cmake/installed_headers.txt rows REGEX "^[a-z]")
+foreach(row IN LISTS rows)
+  string(REGEX MATCH "^([a-z]+)/([^ ]+) ?(.*)$" row "${row}")
+  set(layer ${CMAKE_MATCH_1})
+  set(header ${CMAKE_MATCH_2})
+  set(released_as "${CMAKE_MATCH_3}")
+  if(released_as)
+    file(CONFIGURE OUTPUT ${forwarding}/${released_as} CONTENT "#pragma once\n#include \"${header}\"\n")
+  endif()
+  if(PROJECT_IS_TOP_LEVEL)
+    cmake_path(GET header PARENT_PATH folder)
+    install(FILES src/${layer}/${header} DESTINATION ${QUORATE_INSTALL_INCLUDE}/${folder} COMPONENT library)
+  endif()
+endforeach()
+
 if(NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()
@@ -54,30 +75,11 @@ foreach(property INTERFACE_INCLUDE_DIRECTORIES INTERFACE_SYSTEM_INCLUDE_DIRECTOR
 endforeach()
 quorate_export(quorateClientTargets quorate_signing_client)
 
-# Its headers, and those that they include.
-set(pending client/across.h proxy/client/client.h proxy/client/contest.h proxy/client/snapshot.h proxy/client/watch.h)
-set(headers "")
-while(pending)
-  list(POP_FRONT pending header)
-  if(header IN_LIST headers OR header MATCHES "\\.pb\\.h$")
-    continue()
-  endif()
-  list(APPEND headers ${header})
-  cmake_path(GET header PARENT_PATH folder)
-  install(FILES src/${header} DESTINATION ${QUORATE_INSTALL_INCLUDE}/${folder} COMPONENT library)
-  file(STRINGS src/${header} included REGEX "^#include \"")
-  list(TRANSFORM included REPLACE "^#include \"([^\"]+)\".*" "\\1")
-  list(APPEND pending ${included})
-endwhile()
 install(DIRECTORY ${CMAKE_BINARY_DIR}/generated/api/proto DESTINATION ${QUORATE_INSTALL_INCLUDE}/api COMPONENT library
         FILES_MATCHING PATTERN "*.pb.h")
 
-foreach(folder core quorum storage tls models crypto proof agreement commit gossip chain replog registry replica node net runtime)
-  install(DIRECTORY src/${folder} DESTINATION ${QUORATE_INSTALL_INCLUDE} COMPONENT library
-          FILES_MATCHING PATTERN "*.h" PATTERN "test_*.h" EXCLUDE PATTERN "explored*.h" EXCLUDE
-          REGEX "/(etcd|znode|bolt|replog/testing|liar[a-z_]*\\.h)$" EXCLUDE)
-endforeach()
-install(FILES src/quorate/node.h src/quorate/pool.h src/quorate/simulate.h src/quorate/state_machine.h
+install(DIRECTORY ${forwarding}/ DESTINATION ${QUORATE_INSTALL_INCLUDE} COMPONENT library)
+install(FILES src/apps/quorate/node.h src/apps/quorate/pool.h src/apps/quorate/simulate.h src/apps/quorate/state_machine.h
         DESTINATION ${QUORATE_INSTALL_INCLUDE} COMPONENT library)
 
 configure_package_config_file(cmake/quorateConfig.cmake.in ${CMAKE_CURRENT_BINARY_DIR}/quorateConfig.cmake

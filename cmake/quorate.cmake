@@ -2,7 +2,12 @@
 # quorate_test(name SOURCES... [DEPENDS targets...]): one test program per folder, target <name>_test, run by ctest.
 
 add_library(quorate_options INTERFACE)
-target_include_directories(quorate_options INTERFACE $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/src>)
+# Each layer is an include root, so a header is named from its folder on: "core/bytes.h".
+set(SOURCES ${PROJECT_SOURCE_DIR}/src)
+set(QUORATE_LAYERS base protocols engine host products testing apps)
+foreach(layer IN LISTS QUORATE_LAYERS)
+  target_include_directories(quorate_options INTERFACE $<BUILD_INTERFACE:${SOURCES}/${layer}>)
+endforeach()
 target_compile_options(quorate_options INTERFACE
   "$<BUILD_INTERFACE:-Wall;-Wextra;-Wpedantic;-Wshadow;-Wnon-virtual-dtor;-Werror=return-type>")
 # Assertions name files from the root: what a compiler cache holds serves other checkouts too.
@@ -59,16 +64,6 @@ function(quorate_seldom_runs target)
     set_target_properties(${target} PROPERTIES QUORATE_UNOPTIMISED ON DISABLE_PRECOMPILE_HEADERS ON)
   else()
     target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-Og>)
-  endif()
-endfunction()
-
-# quorate_explored(name SOURCES...): how the protocol of this folder is explored (src/explore), in a library of its
-# own: no server needs it. Its tests, if there are any, are explored_test.cc.
-function(quorate_explored name)
-  quorate_library(${name}_explored SOURCES ${ARGN} DEPENDS quorate_${name} PkgConfig::xxhash)
-  set_property(GLOBAL APPEND PROPERTY QUORATE_EXPLORED ${name})
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/explored_test.cc)
-    quorate_test(${name}_explored SOURCES explored_test.cc DEPENDS quorate_${name}_explored)
   endif()
 endfunction()
 

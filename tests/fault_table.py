@@ -1,4 +1,4 @@
-"""Faults as one would name them: the simulator's kinds of each (src/sim/faults/faults.h), the faults of real processes
+"""Faults as one would name them: the simulator's kinds of each (src/testing/sim/faults/faults.h), the faults of real processes
 (tests/faults), and, from a night's pairs.csv, how often each kind met others. `tests/nightly --table DIR` prints it;
 tests/e2e/nightly_test.py checks that nothing is missing."""
 import csv

@@ -16,7 +16,7 @@
 #include "client/frame.h"
 #include "client/process_usage.h"
 #include "core/rng.h"
-#include "models/etcd/wire.h"
+#include "etcd/model/wire.h"
 
 namespace {
 

@@ -1,6 +1,6 @@
 // MIT Kerberos can not be linked statically. This stands in for it in a program that needs no shared library
 // (tools/package).
-#include "api/zookeeper/sasl/kerberos.h"
+#include "zookeeper/api/sasl/kerberos.h"
 
 namespace quorate::api::zookeeper::sasl {
 

@@ -66,7 +66,7 @@ def flags_of_etcd():
 
 
 def every_flag_is_documented():
-    sources = ''.join(read(os.path.join(ROOT, 'src/cli/serve', name)) for name in ('etcd_options.cc', 'serve.cc', 'site_flags.h'))
+    sources = ''.join(read(os.path.join(ROOT, 'src/apps/cli/serve', name)) for name in ('etcd_options.cc', 'serve.cc', 'site_flags.h'))
     code = re.sub(r'R"\(.*?\)"', '', sources, flags=re.S)
     known = {name for names in re.findall(r'[({]"(--[a-z0-9,-]+)"', code) for name in names.split(',')} - {'-c', '--help'}
     documented = set(re.findall(r'`(--[a-z0-9-]+)`', ''.join(re.findall(r'^\| (`--[^|]*)\|', read(DOCUMENT), re.M))))

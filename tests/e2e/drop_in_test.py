@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """The surface of etcd by name, at a real node: its RPCs, gateway paths, pages and metrics. What they do is tested
-beside their code (src/api, src/models/etcd) and in tests/conformance."""
+beside their code (src/api, src/products/etcd/model) and in tests/conformance."""
 import http.client
 import json
 import os

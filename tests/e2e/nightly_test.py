@@ -79,7 +79,7 @@ def check_table(out, pairs):
 
 
 def test_names_a_class_for_every_fault():
-    with open(os.path.join(ROOT, 'src', 'sim', 'faults', 'faults.h')) as file:
+    with open(os.path.join(ROOT, 'src', 'testing', 'sim', 'faults', 'faults.h')) as file:
         enum = re.search(r'enum class FaultKind [^{]*\{(.*?)\};', file.read(), re.S).group(1)
     kinds = re.findall(r'^  (\w+),', enum, re.M)
     assert len(kinds) > 40

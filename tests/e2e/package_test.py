@@ -93,6 +93,9 @@ def uses(kind: str, scope: str, names: list[str]) -> str:
 def the_installed_headers_offer_the_names_of_each_release() -> None:
     for release in ('0.1', '0.2'):
         expect_names(Path(ROOT, 'tests', 'fixtures', f'release-{release}-names.txt'))
+    headers = Path(ROOT, 'tests', 'fixtures', 'release-0.3-headers.txt').read_text(encoding='utf-8').split()
+    missing = [header for header in headers if not Path(PREFIX, 'include', 'quorate', header).is_file()]
+    assert not missing, missing
 
 
 def expect_names(fixture: Path) -> None:

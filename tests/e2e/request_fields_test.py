@@ -2,7 +2,7 @@
 """No field of a request is dropped: request_fields_test.py [ETCD]
 
 Each case must pass as it is. Then it runs again without one of its fields. A field counts as honoured if that makes
-a case fail. Every request field in src/api/proto must be honoured, or be named in the tables below.
+a case fail. Every request field in src/host/proto must be honoured, or be named in the tables below.
 With ETCD, a program of release 3.5 or later, the same cases run against it."""
 import contextlib
 import itertools
@@ -22,14 +22,14 @@ WITHOUT_EFFECT = {
     'LeaderKey.name': 'the key says it all, in etcd too',
 }
 TESTED_ELSEWHERE = {
-    'RangeRequest.serializable': 'src/api/etcd/requests_test.cc OnlyLinearizableReadsNeedOtherMembers',
-    'MemberListRequest.linearizable': 'src/api/etcd/requests_test.cc OnlyLinearizableReadsNeedOtherMembers',
-    'CompactionRequest.physical': 'src/api/etcd/requests_test.cc APhysicalCompactionHasRemovedTheRows',
-    'WatchCreateRequest.progress_notify': 'src/api/etcd/watch_test.cc IdleWatchersThatAskAreToldOfProgress',
-    'WatchCreateRequest.fragment': 'src/api/etcd/watch_test.cc FragmentsSplitBetweenEvents',
-    'WatchRequest.progress_request': 'src/api/etcd/watch_test.cc ProgressByHandSpeaksForAllWatchers',
+    'RangeRequest.serializable': 'src/products/etcd/api/requests_test.cc OnlyLinearizableReadsNeedOtherMembers',
+    'MemberListRequest.linearizable': 'src/products/etcd/api/requests_test.cc OnlyLinearizableReadsNeedOtherMembers',
+    'CompactionRequest.physical': 'src/products/etcd/api/requests_test.cc APhysicalCompactionHasRemovedTheRows',
+    'WatchCreateRequest.progress_notify': 'src/products/etcd/api/watch_test.cc IdleWatchersThatAskAreToldOfProgress',
+    'WatchCreateRequest.fragment': 'src/products/etcd/api/watch_test.cc FragmentsSplitBetweenEvents',
+    'WatchRequest.progress_request': 'src/products/etcd/api/watch_test.cc ProgressByHandSpeaksForAllWatchers',
     'MemberAddRequest.isLearner': 'tests/e2e/learner_test.py a_learner_serves',
-    'HealthCheckRequest.service': 'src/api/etcd/services_test.cc CheckTellsWhetherThereIsALeader',
+    'HealthCheckRequest.service': 'src/products/etcd/api/services_test.cc CheckTellsWhetherThereIsALeader',
     'SetProtocolRequest.keyspace': 'tests/e2e/change_protocol_test.py changes_under_load',
     'SetProtocolRequest.protocol': 'tests/e2e/change_protocol_test.py changes_under_load',
     'SubmitRequest.batch': 'tests/e2e/proxy_test.py lies_are_outvoted',
@@ -60,13 +60,13 @@ NOT_AT_ETCD = {
 }
 SKIPPED = set(NOT_AT_ETCD if PROGRAM != QUORATE else ())
 
-PROTOS = re.sub(r'//.*', '', ''.join(file.read_text() for file in Path(ROOT, 'src/api/proto').glob('*.proto')))
+PROTOS = re.sub(r'//.*', '', ''.join(file.read_text() for file in Path(ROOT, 'src/host/proto').glob('*.proto')))
 TYPES = {name: {field: kind.split('.')[-1] for kind, field in re.findall(r'([\w.>]+)[ \t]+(\w+)\s*=\s*\d+\s*[;[]', body)}
          for name, body in re.findall(r'^message (\w+) \{(\}|.*?^\})', PROTOS, re.MULTILINE | re.DOTALL)}
 METHODS = re.findall(r'rpc (\w+)\((?:stream )?(\w+)\)', PROTOS)  # two services may share a name
 REQUEST_OF = dict(METHODS)
 REQUEST_AT = {path: REQUEST_OF[method] for path, method in re.findall(
-    r'\{"/v3/([^"]+)", "/[\w.]+/(\w+)"\}', Path(ROOT, 'src/api/etcd/gateway.cc').read_text())}
+    r'\{"/v3/([^"]+)", "/[\w.]+/(\w+)"\}', Path(ROOT, 'src/products/etcd/api/gateway.cc').read_text())}
 
 
 def request_fields() -> set[str]:

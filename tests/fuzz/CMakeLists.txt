@@ -10,13 +10,13 @@ set(libraries
 list(APPEND libraries quorate_consul_checks quorate_consul_files quorate_dns resolv quorate_redis_api quorate_ethereum_api quorate_ledger_sim
   quorate_ring_sim)
 # Certificates for the fuzzer of TLS material, as the tests make them.
-add_library(tls_authority STATIC EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/src/tls/testing/authority.cc)
+add_library(tls_authority STATIC EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/src/base/tls/testing/authority.cc)
 target_link_libraries(tls_authority PUBLIC quorate_tls)
 
 list(TRANSFORM targets PREPEND targets/ OUTPUT_VARIABLE sources)
 list(TRANSFORM sources APPEND .cc)
 # Targets that know a protocol's messages stand beside the protocols.
-file(GLOB of_protocols CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/*/testing/fuzz/*.cc)
+file(GLOB of_protocols CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/protocols/*/testing/fuzz/*.cc)
 list(APPEND sources ${of_protocols})
 
 if(QUORATE_FUZZ)

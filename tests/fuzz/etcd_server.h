@@ -4,8 +4,8 @@
 #include <deque>
 #include <string>
 
-#include "api/etcd/etcd_api.h"
-#include "api/etcd/testing/fake_node.h"
+#include "etcd/api/etcd_api.h"
+#include "etcd/api/testing/fake_node.h"
 #include "memory_exchange.h"
 #include "protobuf.h"
 

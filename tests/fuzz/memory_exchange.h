@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 
-#include "api/http/exchange.h"
 #include "fuzz.h"
+#include "http/exchange.h"
 
 namespace quorate::fuzz {
 

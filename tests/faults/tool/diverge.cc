@@ -2,7 +2,7 @@
 
 #include <cstdio>
 
-#include "models/etcd/tables.h"
+#include "etcd/model/tables.h"
 #include "storage/rocks_engine.h"
 
 namespace quorate::faults {

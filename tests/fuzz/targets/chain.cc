@@ -1,8 +1,8 @@
 // Any bytes as frames from another node of a chain, under each protocol, and as the journal of a swap. The
 // node must go on, and its coins must stay those of the genesis.
 
+#include "ethereum/ledger/swap.h"
 #include "fuzz.h"
-#include "ledger/swap.h"
 #include "sim/ledger/judge.h"
 
 QUORATE_FUZZ(chain) {

@@ -3,9 +3,9 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include "api/consul/checks/grpc_dialogue.h"
-#include "api/consul/checks/http_dialogue.h"
-#include "api/consul/checks/probe.h"
+#include "consul/api/checks/grpc_dialogue.h"
+#include "consul/api/checks/http_dialogue.h"
+#include "consul/api/checks/probe.h"
 #include "fuzz.h"
 
 QUORATE_FUZZ(check_answer) {

@@ -1,10 +1,10 @@
 // Configuration: any text as a TOML file, any values of etcd's flags. A configuration that can be run, or one
 // line that says what is wrong.
-#include "server/config/config.h"
+#include "config/config.h"
 
 #include "choices.h"
+#include "etcd/config/etcd_flags.h"
 #include "fuzz.h"
-#include "server/config/etcd_flags.h"
 
 namespace quorate::fuzz::config_target {
 namespace {

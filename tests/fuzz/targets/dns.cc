@@ -1,9 +1,9 @@
 // Any bytes as a request of DNS: no answer, or one within its size that the C library can read.
 
-#include "api/dns/responder.h"
-#include "api/dns/testing/reading.h"
+#include "consul/dns/responder.h"
+#include "consul/dns/testing/reading.h"
+#include "consul/model/test_support.h"
 #include "fuzz.h"
-#include "models/consul/test_support.h"
 
 namespace {
 

@@ -1,9 +1,9 @@
 // Any bytes as a transaction, as a command of a lying member, and as a genesis file. What is read has one
 // spelling, and the rows stay whole.
 
-#include "api/ethereum/genesis_file.h"
+#include "ethereum/api/genesis_file.h"
+#include "ethereum/model/test_support.h"
 #include "fuzz.h"
-#include "models/ethereum/test_support.h"
 
 QUORATE_FUZZ(ethereum_transaction) {
   using quorate::fuzz::require;

@@ -1,8 +1,8 @@
 // Any bytes as a contract, as init code and as the input of a precompile. Pauses change nothing, no ether
 // comes from nowhere, and a failed transaction leaves no log.
 
+#include "ethereum/model/test_support.h"
 #include "fuzz.h"
-#include "models/ethereum/test_support.h"
 
 QUORATE_FUZZ(evm) {
   using quorate::fuzz::require;

@@ -1,5 +1,5 @@
 // The JSON gateway and the pages beside it: any path, any body. Every request that is whole gets an answer.
-#include "api/etcd/gateway.h"
+#include "etcd/api/gateway.h"
 
 #include <string>
 #include <vector>

@@ -3,12 +3,12 @@
 // every exchange that was begun ends, and no accounted memory is left.
 #include <boost/asio/io_context.hpp>
 
-#include "api/http/connection.h"
-#include "api/http/grpc.h"
-#include "api/http/http2_stream.h"
 #include "choices.h"
 #include "core/rng.h"
 #include "fuzz.h"
+#include "http/connection.h"
+#include "http/grpc.h"
+#include "http/http2_stream.h"
 
 namespace quorate::fuzz::http_target {
 namespace {

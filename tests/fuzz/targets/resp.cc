@@ -1,9 +1,9 @@
 // Any bytes as a client of Redis's port. The replies are well formed, and the state stays whole. What the
 // reader makes of the bytes does not depend on how they are cut.
 
-#include "api/redis/request_reader.h"
-#include "api/redis/test_support.h"
 #include "fuzz.h"
+#include "redis/api/request_reader.h"
+#include "redis/api/test_support.h"
 
 namespace {
 

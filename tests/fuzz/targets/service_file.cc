@@ -3,7 +3,7 @@
 
 #include <boost/json/parse.hpp>
 
-#include "api/consul/files/service_files.h"
+#include "consul/api/files/service_files.h"
 #include "fuzz.h"
 
 QUORATE_FUZZ(service_file) {

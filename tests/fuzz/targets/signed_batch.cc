@@ -1,12 +1,12 @@
 // Signed batches with any content, then altered and replayed. An altered batch changes nothing, no batch is
 // applied twice, and a replica that restarts after each command agrees with one that never does.
-#include "models/etcd/signed_batch.h"
+#include "etcd/model/signed_batch.h"
 
 #include <vector>
 
 #include "choices.h"
+#include "etcd/model/test_support.h"
 #include "fuzz.h"
-#include "models/etcd/test_support.h"
 #include "protobuf.h"
 
 namespace quorate::fuzz::signed_batch_target {

@@ -7,9 +7,9 @@
 
 #include "choices.h"
 #include "core/codec.h"
+#include "etcd/model/etcd_model.h"
 #include "fuzz.h"
 #include "generate.h"
-#include "models/etcd/etcd_model.h"
 #include "replica/snapshot_receiver.h"
 #include "replica/snapshot_sender.h"
 #include "replica/state.h"

@@ -1,13 +1,13 @@
 // What people type: transactions, words, endpoints, addresses, time-outs.
-#include "cli/text/text.h"
+#include "command/text/text.h"
 
 #include <optional>
 
-#include "api/http/grpc.h"
-#include "cli/kv/txn_parser.h"
-#include "cli/text/words.h"
 #include "client/endpoint.h"
+#include "command/text/words.h"
+#include "etcd/verbs/kv/txn_parser.h"
 #include "fuzz.h"
+#include "http/grpc.h"
 #include "net/address.h"
 
 namespace quorate::fuzz::text_target {

@@ -1,8 +1,8 @@
 // Any text as etcd's configuration file (etcd.conf.yml): flags that the command line could have had, or one
 // line that says what is wrong.
 
+#include "etcd/config/etcd_yaml.h"
 #include "fuzz.h"
-#include "server/config/etcd_yaml.h"
 
 QUORATE_FUZZ(yaml) {
   using quorate::fuzz::require;

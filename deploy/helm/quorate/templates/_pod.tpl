@@ -34,7 +34,7 @@
 {{- toJson $out -}}
 {{- end -}}
 
-{{/* What src/cli/pod/spec.cc reads. Kubernetes fills in the namespace, and takes $$ for $. */}}
+{{/* What src/apps/pod/spec.cc reads. Kubernetes fills in the namespace, and takes $$ for $. */}}
 {{- define "quorate.env" -}}
 {{- $name := include "quorate.name" . -}}
 {{- $users := list -}}

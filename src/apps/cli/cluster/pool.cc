@@ -1,0 +1,77 @@
+#include "cli/cluster/pool.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <thread>
+#include <utility>
+
+#include "client/etcd.h"
+#include "command/text/text.h"
+
+namespace quorate::cli {
+namespace {
+
+constexpr client::Rpc<quoratepb::PoolSurveyRequest, PoolState> survey_rpc{"/quoratepb.Pool/Survey", true};
+constexpr client::Rpc<quoratepb::PoolChangeRequest, quoratepb::PoolChangeResponse> change_rpc{
+    "/quoratepb.Pool/Change", false};
+
+std::expected<PoolState, client::Status> ask_for_survey(client::Client& cluster,
+                                                        const std::string& keyspace) {
+  quoratepb::PoolSurveyRequest request;
+  request.set_keyspace(keyspace);
+  return cluster.call(survey_rpc, request);
+}
+
+}  // namespace
+
+std::optional<PoolState> look_at_pool(client::Client& cluster, const std::string& keyspace) {
+  auto pool = ask_for_survey(cluster, keyspace);
+  if (!pool && pool.error().code == client::Code::unavailable) throw Failure{kError, pool.error().message};
+  return pool && pool->founded() ? std::optional(*std::move(pool)) : std::nullopt;
+}
+
+PoolState survey_pool(client::Client& cluster, bool for_backup) {
+  quoratepb::PoolSurveyRequest request;
+  request.set_for_backup(for_backup);
+  return expect(cluster.call(survey_rpc, request));
+}
+
+// The server takes longer than usual to give up, and then says why.
+quoratepb::PoolChangeResponse change_pool(const Command& command,
+                                          const quoratepb::PoolChangeRequest& request) {
+  client::Options options = command.options(command.endpoints());
+  options.command_timeout = std::max<std::chrono::nanoseconds>(command.patience(), std::chrono::seconds(30));
+  options.metadata = command.credentials(options.endpoints);
+  return expect(client::Client(std::move(options)).call(change_rpc, request));
+}
+
+PoolState await_pool(const Command& command, const std::string& keyspace,
+                     const std::function<std::string(const PoolState&)>& left,
+                     std::optional<std::chrono::nanoseconds> limit) {
+  using Clock = std::chrono::steady_clock;
+  const auto begun = Clock::now();
+  const auto cluster = command.connect();
+  std::string told;
+  for (auto answered = begun;; std::this_thread::sleep_for(
+           std::chrono::milliseconds(Clock::now() - begun < std::chrono::seconds(2) ? 30 : 300))) {
+    auto pool = ask_for_survey(*cluster, keyspace);
+    if (pool) answered = Clock::now();
+    if (Clock::now() - answered > command.patience())
+      throw Failure{kError,
+                    "the change goes on, but this endpoint no longer tells of it: " + pool.error().message};
+    if (!pool) continue;
+    const std::string now = left(*pool);
+    if (now.empty()) return *std::move(pool);
+    if (limit && Clock::now() - begun > *limit)
+      throw Failure{kError, "the change goes on, and is not over yet: " + now};
+    if (Clock::now() - begun > std::chrono::seconds(1) && std::exchange(told, now) != now)
+      std::fprintf(stderr, "waiting: %s\n", now.c_str());
+  }
+}
+
+std::string node_name(const PoolState& pool, std::uint64_t id) {
+  const auto node = std::ranges::find(pool.nodes(), id, &quoratepb::PoolNode::id);
+  return node == pool.nodes().end() || node->name().empty() ? hex(id) : node->name();
+}
+
+}  // namespace quorate::cli

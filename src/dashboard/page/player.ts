@@ -1,9 +1,0 @@
-// The lab's player in a frame of the dashboard, which sends it one film.
-import type { FilmEvent } from '../../lab/viewer/film';
-import { show } from '../../lab/viewer/show';
-
-addEventListener('message', function take(event: MessageEvent<FilmEvent[]>) {
-  if (event.origin !== location.origin || event.source !== parent) return;
-  removeEventListener('message', take);
-  show(event.data);
-});

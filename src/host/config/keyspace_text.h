@@ -1,0 +1,51 @@
+// A keyspace's settings as text, in which a pool brings them to its other nodes: the keys of [[keyspace]],
+// without those that differ from node to node. Files are named by their paths, which must be the same on each
+// machine.
+#pragma once
+
+#include <expected>
+#include <string>
+#include <vector>
+
+#include "config/config.h"
+#include "net/seeds.h"
+
+namespace quorate::server {
+
+// Of a keyspace that this node's configuration has.
+[[nodiscard]] std::string text_of(const Keyspace& keyspace, const Config& node);
+
+// Of a new keyspace. `given` are KEY=VALUE. Its time-outs and its TLS are those of `like`, unless given.
+[[nodiscard]] std::expected<std::string, std::string> text_of(const std::vector<std::string>& given,
+                                                              const std::string& model, const Keyspace& like);
+
+struct KeyspaceText {
+  std::string name;
+  std::string model;
+  std::string protocol;
+  std::uint16_t port = 0;
+  std::string text;
+};
+// The keyspace as this node serves it. It listens nowhere if its first members listened on loopback alone,
+// and this node's host is another.
+[[nodiscard]] std::expected<Keyspace, std::string> keyspace_of(const KeyspaceText& told, const Config& node,
+                                                               const std::vector<std::string>& protocols,
+                                                               const std::vector<std::string>& models);
+
+// One keyspace lets its root run the pool: the first of the file whose model is etcd's, or else Consul's. The
+// others may have no users.
+[[nodiscard]] bool runs_pool(const Keyspace& keyspace, const Config& node);
+
+// Why a pool can not choose its members; empty if it can.
+[[nodiscard]] std::string why_unmovable(const Keyspace& keyspace);
+
+// Where this node serves a pool's keyspaces.
+struct PoolHost {
+  std::string listens;
+  std::string advertised;
+};
+[[nodiscard]] PoolHost pool_host(const Config& node);
+using net::is_loopback;
+[[nodiscard]] bool is_node_name(const std::string& name);  // or that of a zone
+
+}  // namespace quorate::server

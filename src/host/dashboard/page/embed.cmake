@@ -1,0 +1,16 @@
+# cmake -DOUT=FILE -P embed.cmake: writes the source that holds the files of the page.
+set(page ${CMAKE_CURRENT_LIST_DIR})
+set(viewer ${page}/../../../testing/lab/viewer)
+file(READ ${page}/index.html INDEX)
+file(READ ${page}/icon.svg ICON)
+file(READ ${page}/style.css APP_STYLE)
+file(READ ${page}/built/app.js APP_SCRIPT)
+file(READ ${page}/built/player.js PLAYER_SCRIPT)
+file(READ ${viewer}/palette.css PALETTE)
+file(READ ${viewer}/style.css PLAYER_STYLE)
+# The lab's page, with its style and its script as files: the content policy allows none within a page.
+file(READ ${viewer}/page.html PLAYER)
+string(REGEX REPLACE "<style>.*</style>" "<link rel=\"stylesheet\" href=\"player.css\">" PLAYER "${PLAYER}")
+string(REGEX REPLACE "<script.*</script>" "<script src=\"player.js\"></script>" PLAYER "${PLAYER}")
+configure_file(${page}/assets.cc.in ${OUT} @ONLY)
+file(TOUCH ${OUT})

@@ -1,0 +1,59 @@
+// What the services of keyspaces have in common: the ports where their clients come in, and the moment from
+// which they are served.
+#pragma once
+
+#include <expected>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <boost/asio/steady_timer.hpp>
+
+#include "http/listener.h"
+#include "observatory/subjects.h"
+#include "server/service.h"
+#include "tls/context.h"
+
+namespace quorate::server {
+
+class DashboardPages;
+
+class Listeners {
+ public:
+  explicit Listeners(const Served& served) : Listeners(served.premises()) {}
+  explicit Listeners(const Premises& premises);
+  ~Listeners();
+  Listeners(const Listeners&) = delete;
+  Listeners& operator=(const Listeners&) = delete;
+
+  void show(SubjectPtr subject);  // in the dashboard, at /ui of the clients' addresses; before listen()
+  // The keyspace's certificate, if it has one; before any address that needs it. `alpn`: protocols to agree
+  // on.
+  [[nodiscard]] std::expected<void, std::string> open_tls(std::vector<std::string> alpn);
+  // `whom`: it serves, for the log. With a `speaker`, something else than HTTP is spoken.
+  [[nodiscard]] std::expected<void, std::string> listen(const net::Address& address, http::Handler& handler,
+                                                        const char* whom, const http::Limits& limits,
+                                                        http::Speaker speaker = nullptr);
+  [[nodiscard]] tls::Context::Handshakes handshakes() const;  // of clients
+  // Calls once, when the log has a leader.
+  void await_leader(std::function<void()> ready);
+  void shutdown(std::function<void()> done);  // no new requests; `done` when the open ones have ended
+
+ private:
+  void remove_socket_files();
+  void leave_door();
+  void host_dashboard(http::Listener& listener, const net::Address& address);
+  [[nodiscard]] tls::Context* tls_of(const net::Address& address) const;
+
+  const Premises served_;
+  boost::asio::steady_timer ready_timer_;
+  std::shared_ptr<tls::Context> tls_;
+  std::shared_ptr<tls::Context> metrics_tls_;
+  std::unique_ptr<DashboardPages> dashboard_;
+  std::vector<std::unique_ptr<http::Listener>> all_;
+  std::vector<std::string> socket_files_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace quorate::server

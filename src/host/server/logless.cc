@@ -1,0 +1,42 @@
+#include "server/logless.h"
+
+#include <algorithm>
+
+#include "ethereum/service/chain_keyspace.h"
+#include "redis/ring/backup.h"
+#include "redis/service/gossip_keyspace.h"
+#include "registry/registry.h"
+
+namespace quorate::server {
+
+std::span<const Logless> logless_protocols() {
+  static const std::vector<Logless> all = {
+      // One line for each.
+      {"gossip", "redis", 3, &gossip_group, &serve_gossip, &eventual::make_charter_model,
+       &eventual::marks_backup, &eventual::restore},
+      {"pow", "ethereum", 3, &chain_group, &serve_chain},
+      {"pos", "ethereum", 4, &chain_group, &serve_chain},
+      {"dpos", "ethereum", 4, &chain_group, &serve_chain},
+  };
+  return all;
+}
+
+const Logless* find_logless(std::string_view name) {
+  const auto all = logless_protocols();
+  const auto found = std::ranges::find(all, name, &Logless::name);
+  return found == all.end() ? nullptr : &*found;
+}
+
+bool stands_alone(const Keyspace& keyspace) {
+  const Logless* logless = find_logless(keyspace.protocol);
+  return logless != nullptr && logless->members == nullptr;
+}
+
+std::vector<std::string> protocol_names() {
+  std::vector<std::string> names;
+  for (const auto& protocol : registry::served()) names.emplace_back(protocol.name);
+  for (const auto& protocol : logless_protocols()) names.emplace_back(protocol.name);
+  return names;
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,195 @@
+#include "server/pool/admin.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "cluster/rules.h"
+#include "cluster/shard_groups.h"
+#include "config/keyspace_text.h"
+#include "consul/service/consul_keyspace.h"
+#include "ethereum/service/ethereum_keyspace.h"
+#include "joining/porter.h"
+#include "net/acceptor.h"
+#include "registry/options.h"
+#include "registry/registry.h"
+#include "server/logless.h"
+#include "server/pool/report.h"
+#include "server/pool/setup.h"
+
+namespace quorate::server {
+namespace {
+
+using Request = quoratepb::PoolChangeRequest;
+
+api::etcd::Status status_of(const cluster::Refusal& refusal) {
+  return {refusal.final ? http::Code::failed_precondition : http::Code::deadline_exceeded, refusal.words};
+}
+
+std::unexpected<std::string> no_keyspace(const std::string& name) {
+  return std::unexpected("there is no keyspace '" + one_line(name) + "'");
+}
+
+std::expected<void, std::string> check_protocol(const std::string& name) {
+  if (const Logless* logless = find_logless(name)) {
+    if (logless->members != nullptr) return {};
+    return std::unexpected("no pool can place the protocol " + name + ". Put it into the configuration");
+  }
+  const auto protocol = registry::find(name);
+  if (!protocol) return std::unexpected(one_line(protocol.error()));
+  if ((*protocol)->faults == FaultModel::byzantine)
+    return std::unexpected("a pool trusts its nodes, so its keyspaces can not run " + name);
+  return {};
+}
+
+}  // namespace
+
+void Admin::survey(const quoratepb::PoolSurveyRequest& request, Surveyed done) {
+  if (!pool_.founded())
+    return done(request.for_backup() ? report_on_files(config_) : quoratepb::PoolSurveyResponse());
+  pool_.survey([this, request, done = std::move(done)](const cluster::Survey::Loads& loads) {
+    done(report_on(pool_, loads, request, config_));
+  });
+}
+
+// A mistyped request founds no pool.
+void Admin::change(const Request& request, Changed done) {
+  const auto listed = [&](const std::string& name) {
+    return std::ranges::count(config_.keyspaces, name, &Keyspace::name) != 0;
+  };
+  if (request.drop().starts_with(cluster::shard_prefix) ||
+      request.amend().name().starts_with(cluster::shard_prefix))
+    return done(std::unexpected(status_of({true, "that is a shard: see `quorate shard --help`"})));
+  if (!pool_.founded() && (request.has_create() || request.has_drop() ||
+                           (request.has_amend() && !listed(request.amend().name())))) {
+    if (const Asked asked = change_of(request); !asked)
+      return done(std::unexpected(status_of({true, asked.error()})));
+  }
+  pool_.refresh([this, request, done = std::move(done)](const std::expected<void, cluster::Refusal>& fresh) {
+    fresh ? change_now(request, done) : done(std::unexpected(status_of({true, fresh.error().words})));
+  });
+}
+
+void Admin::change_now(const Request& request, const Changed& done) {
+  Asked asked = change_of(request);
+  if (!asked) return done(std::unexpected(status_of({true, asked.error()})));
+  quoratepb::PoolChangeResponse response;
+  if (const auto* duty = std::get_if<cluster::SetDuty>(&*asked)) response.set_node(duty->node.value);
+  pool_.change(*std::move(asked), [this, response, tells_token = request.has_token(),
+                                   done](const std::expected<void, cluster::Refusal>& outcome) mutable {
+    if (!outcome) return done(std::unexpected(status_of(outcome.error())));
+    if (tells_token) response.set_token(pool_.atlas().head().token);
+    done(response);
+  });
+}
+
+Admin::Asked Admin::change_of(const Request& request) const {
+  switch (request.change_case()) {
+    case Request::kCreate: return create(request.create());
+    case Request::kAmend: return amend(request.amend());
+    case Request::kDrain: return set_duty(request.drain(), cluster::Duty::draining);
+    case Request::kResume: return set_duty(request.resume(), cluster::Duty::active);
+    case Request::kRemove: return set_duty(request.remove(), cluster::Duty::leaving);
+    case Request::kToken: return cluster::SetToken{joining::new_token(), request.token()};
+    case Request::kDrop:
+      if (const cluster::KeyspaceRow* row = pool_.atlas().keyspace_named(request.drop()))
+        return cluster::Drop{row->serial};
+      if (std::ranges::count(config_.keyspaces, request.drop(), &Keyspace::name) == 0)
+        return no_keyspace(request.drop());
+      return std::unexpected("keyspace '" + request.drop() + "' comes from the configuration, and stays");
+    default: return std::unexpected("the request names no change that this release knows");
+  }
+}
+
+Admin::Asked Admin::create(const quoratepb::PoolCreate& asked) const {
+  if (asked.name().starts_with(cluster::shard_prefix)) return std::unexpected("only shards have such names");
+  if (!cluster::is_plain_name(asked.name()))
+    return std::unexpected("a keyspace's name has 1 to 64 letters, digits, '-' and '_'");
+  if (pool_.atlas().keyspace_named(asked.name()) != nullptr ||
+      std::ranges::count(config_.keyspaces, asked.name(), &Keyspace::name) != 0)
+    return std::unexpected("there is a keyspace '" + asked.name() + "' already");
+  if (asked.port() == 0 || asked.port() > UINT16_MAX)
+    return std::unexpected("a keyspace needs a port from 1 to 65535");
+  cluster::Spec spec{asked.name(), asked.model().empty() ? "etcd" : asked.model(), asked.protocol(),
+                     asked.port(), asked.replicas()};
+  if (spec.protocol.empty()) spec.protocol = Keyspace().protocol;
+  if (auto known = check_protocol(spec.protocol); !known) return std::unexpected(known.error());
+  // It is like the keyspace that runs the pool. A node that has joined has that in the atlas.
+  const auto& rows = pool_.atlas().keyspaces();
+  const auto first = std::ranges::find_if(
+      rows, [](const auto& each) { return each.second.from_file && each.second.spec.model == "etcd"; });
+  const auto own =
+      std::ranges::find_if(config_.keyspaces, [&](const auto& each) { return runs_pool(each, config_); });
+  if (own == config_.keyspaces.end() && first == rows.end())
+    return std::unexpected("this node has not heard of its pool yet");
+  const auto like = own == config_.keyspaces.end() ? keyspace_of(first->second.spec, config_) : *own;
+  if (!like) return std::unexpected(like.error());
+  const auto text = text_of({asked.settings().begin(), asked.settings().end()}, spec.model, *like);
+  if (!text) return std::unexpected(text.error());
+  spec.settings = *text;
+  const auto keyspace = keyspace_of(spec, config_);
+  if (!keyspace) return std::unexpected(keyspace.error());
+  spec.needs_states = keyspace->verifiable;
+  if (const std::string why = keyspace->consul ? consul_objection(*keyspace) : ""; !why.empty())
+    return std::unexpected(why);
+  if (const std::string why = keyspace->ethereum ? ethereum_objection(*keyspace) : ""; !why.empty())
+    return std::unexpected(why);
+  if (const std::string why = keyspace->consul || keyspace->ethereum ? "" : why_unmovable(*keyspace);
+      !why.empty())
+    return std::unexpected("a pool can not place this keyspace: " + why + ". Put it into the configuration");
+  if (const Logless* logless = find_logless(spec.protocol)) {
+    if (spec.model != logless->model)
+      return std::unexpected("the protocol " + spec.protocol + " needs --model " + logless->model);
+    if (auto group = logless->group(config_, *keyspace); !group) return std::unexpected(group.error());
+  } else if (auto options = registry::with_options(**registry::find(spec.protocol), keyspace->options);
+             !options) {
+    return std::unexpected(options.error());
+  }
+  if (keyspace->tls) {
+    if (auto context = tls::Context::open(tls::Side::server, *keyspace->tls); !context)
+      return std::unexpected("TLS: " + context.error());
+  }
+  const auto has_port = [&](const auto& each) { return each.second.spec.port == spec.port; };
+  if (std::ranges::none_of(rows, has_port)) {  // else the directory names the keyspace that has it
+    const std::string host = pool_host(config_).listens;
+    if (auto free = net::open_acceptor(io_, host == "localhost" ? "127.0.0.1" : host,
+                                       static_cast<std::uint16_t>(spec.port));
+        !free)
+      return std::unexpected(free.error());
+  }
+  return cluster::Create{std::move(spec)};
+}
+
+Admin::Asked Admin::amend(const quoratepb::PoolAmend& asked) const {
+  const cluster::KeyspaceRow* row = pool_.atlas().keyspace_named(asked.name());
+  if (row == nullptr || row->serial == cluster::directory_serial) return no_keyspace(asked.name());
+  cluster::Amend amend{.serial = row->serial, .protocol = asked.protocol()};
+  if (asked.replicas() != 0) amend.replicas = asked.replicas();
+  if (asked.pin() != quoratepb::PoolAmend::AS_IT_IS)
+    amend.pinned = asked.pin() == quoratepb::PoolAmend::PINNED;
+  if (auto known =
+          amend.protocol.empty() ? std::expected<void, std::string>() : check_protocol(amend.protocol);
+      !known)
+    return std::unexpected(known.error());
+  if (!amend.protocol.empty() && amend.protocol != row->runs &&
+      (find_logless(amend.protocol) != nullptr || find_logless(row->runs) != nullptr))
+    return std::unexpected("a keyspace can not change from " + row->runs + " to " + amend.protocol);
+  if (amend.pinned != false || !row->from_file) return amend;
+  // Other nodes have only the text.
+  Config joined;
+  joined.pool.host = "127.0.0.1";
+  const auto keyspace = keyspace_of(row->spec, joined);
+  const std::string why = keyspace ? why_unmovable(*keyspace) : keyspace.error();
+  if (!why.empty()) return std::unexpected("keyspace '" + asked.name() + "' can not move: " + why);
+  return amend;
+}
+
+Admin::Asked Admin::set_duty(const std::string& name, cluster::Duty duty) const {
+  const cluster::NodeRow* row = name.empty() ? nullptr : pool_.atlas().node_named(name);
+  if (row == nullptr)
+    return std::unexpected("there is no node '" + one_line(name) + "': `quorate nodes` lists them");
+  return cluster::SetDuty{row->id, duty};
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,34 @@
+// Answers quoratepb.Pool. It refuses what no node could serve, before the directory hears of it.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+
+#include "cluster/pool.h"
+#include "config/config.h"
+#include "etcd/api/pool_admin.h"
+
+namespace quorate::server {
+
+class Admin final : public api::etcd::PoolAdmin {
+ public:
+  Admin(boost::asio::io_context& io, cluster::Pool& pool, const Config& config)
+      : io_(io), pool_(pool), config_(config) {}
+
+  void survey(const quoratepb::PoolSurveyRequest& request, Surveyed done) override;
+  void change(const quoratepb::PoolChangeRequest& request, Changed done) override;
+
+ private:
+  using Asked = std::expected<cluster::Change, std::string>;
+
+  void change_now(const quoratepb::PoolChangeRequest& request, const Changed& done);
+  [[nodiscard]] Asked create(const quoratepb::PoolCreate& asked) const;
+  [[nodiscard]] Asked amend(const quoratepb::PoolAmend& asked) const;
+  [[nodiscard]] Asked set_duty(const std::string& name, cluster::Duty duty) const;
+  [[nodiscard]] Asked change_of(const quoratepb::PoolChangeRequest& request) const;
+
+  boost::asio::io_context& io_;
+  cluster::Pool& pool_;
+  const Config& config_;
+};
+
+}  // namespace quorate::server

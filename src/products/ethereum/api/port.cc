@@ -1,0 +1,125 @@
+#include "ethereum/api/port.h"
+
+#include "crypto/digest.h"
+#include "ethereum/api/conversation.h"
+#include "storage/seal.h"
+
+namespace quorate::api::ethereum {
+namespace {
+
+constexpr long most_backups = 4;
+
+class Download final : public http::Receiver {
+ public:
+  Download(Backend& backend, http::Exchange& exchange, std::shared_ptr<bool> place)
+      : backend_(backend), exchange_(&exchange), place_(std::move(place)) {}
+
+  void body(std::string_view) override {}
+  void body_end() override {
+    backend_.read([self = boost::intrusive_ptr(this)](const replica::Outcome<Index>& outcome) {
+      if (self->exchange_ == nullptr) return;
+      if (!outcome) return answer_in_text(*self->exchange_, 503, "too few members answered in time\n");
+      if (!self->backend_.books().head())
+        return answer_in_text(*self->exchange_, 503, "the ledger has no genesis yet\n");
+      self->backend_.begin_backup(
+          [self](std::unique_ptr<storage::BackupWriter> writer) { self->begin(std::move(writer)); });
+    });
+  }
+  void writable() override {
+    const http::ReceiverPtr alive(this);
+    while (writer_ && !exchange_->finished() && exchange_->has_room()) {
+      std::string piece;
+      writer_->fill(piece, 128U << 10U);  // other clients wait while a piece is made
+      if (writer_->flaw()) return exchange_->abort();
+      checksum_.add(piece);
+      const bool last = writer_->done();
+      if (last) piece += checksum_.sum();
+      exchange_->write(http::Piece(Bytes::adopt(std::move(piece))));
+      if (last && exchange_ != nullptr) return exchange_->finish();
+    }
+  }
+  void closed() override {
+    exchange_ = nullptr;
+    writer_.reset();
+  }
+
+ private:
+  void begin(std::unique_ptr<storage::BackupWriter> writer) {
+    if (exchange_ == nullptr) return;
+    writer_ = std::move(writer);
+    const http::Field type{"content-type", "application/octet-stream", true};
+    exchange_->expect_reader();
+    exchange_->respond(200, {&type, 1});
+    writable();
+  }
+
+  Backend& backend_;
+  http::Exchange* exchange_;  // null once it is closed
+  std::shared_ptr<bool> place_;
+  std::unique_ptr<storage::BackupWriter> writer_;
+  storage::Sha256 checksum_;
+};
+
+}  // namespace
+
+void answer_in_text(http::Exchange& exchange, int status, std::string text) {
+  const std::string length = std::to_string(text.size());
+  const http::Field fields[] = {{"content-type", "text/plain; version=0.0.4; charset=utf-8", true},
+                                {"content-length", length}};
+  const bool headless = exchange.method() == "HEAD";
+  exchange.respond(status, fields, headless);
+  if (headless) return;
+  exchange.write(http::Piece(Bytes::adopt(std::move(text))));
+  exchange.finish();
+}
+
+Port::Port(boost::asio::io_context& io, Backend& backend, Settings settings, http::Access::Rules rules,
+           http::Handler& pages)
+    : settings_(std::move(settings)),
+      access_(std::move(rules)),
+      pages_(pages),
+      turns_(io),
+      ledger_{backend, backend.books(), backend.intake(), filters_, turns_.pace()} {}
+
+void Port::tell_news() {
+  for (Conversation* each : sockets_) each->tell_news();
+}
+
+bool Port::speaks_websocket(const http::Exchange& exchange) {
+  return exchange.path() == "/" && access_.allows_websocket(exchange);
+}
+
+void Port::handle(http::Exchange& exchange) {
+  const bool snapshot = exchange.path() == "/v1/snapshot" && exchange.method() == "GET";
+  if (exchange.path() != "/" && !snapshot) return pages_.handle(exchange);
+  if (exchange.version() != http::Version::websocket && access_.answered(exchange, http::Stake::effect))
+    return;
+  if (snapshot) {
+    if (const std::string why = why_no_operator(exchange); !why.empty())
+      return answer_in_text(exchange, 403, why + "\n");
+    if (const std::string why = ledger_.backend.why_no_backup(); !why.empty())
+      return answer_in_text(exchange, 501, why + "\n");
+    if (backups_.use_count() > most_backups)
+      return answer_in_text(exchange, 429, "too many snapshots are being taken at this node\n");
+    return exchange.accept(new Download(ledger_.backend, exchange, backups_));
+  }
+  if (exchange.method() != "POST")
+    return answer_in_text(exchange, 405, "this port speaks Ethereum's JSON-RPC, by POST or WebSocket\n");
+  Conversation::begin(*this, exchange);
+}
+
+// Hashes are compared, so the time tells nothing of the token.
+std::string Port::why_no_operator(const http::Exchange& exchange) const {
+  if (settings_.admin_token.empty())
+    return settings_.open ? "" : "this takes an operator, and the node has no keyspace.ethereum.admin_token";
+  const std::string_view field = exchange.header("authorization");
+  const bool bearer = field.starts_with("Bearer ") || field.starts_with("bearer ");
+  if (bearer && crypto::digest_of({field.substr(7)}) == crypto::digest_of({settings_.admin_token})) return {};
+  return "this takes the node's admin_token, as \"Authorization: Bearer TOKEN\" or with --token";
+}
+
+void Port::stop() {
+  while (!sockets_.empty()) (*sockets_.begin())->hang_up();
+}
+
+}  // namespace quorate::api::ethereum

@@ -1,0 +1,21 @@
+// A keyspace with Ethereum's model whose blocks a chain orders.
+#pragma once
+
+#include <expected>
+#include <memory>
+#include <string>
+
+#include "ethereum/model/evm/hashes.h"
+#include "node/stateful.h"
+#include "server/service.h"
+
+namespace quorate::server {
+
+[[nodiscard]] std::expected<node::MakeStateful, std::string> chain_group(const Config& node,
+                                                                         const Keyspace& keyspace);
+[[nodiscard]] std::unique_ptr<BareService> serve_chain(const Premises& premises, node::Stateful& group);
+
+// A private key in hexadecimal. The error names the file.
+[[nodiscard]] std::expected<models::ethereum::SecretKey, std::string> key_in(const std::string& path);
+
+}  // namespace quorate::server

@@ -1,0 +1,85 @@
+// What the port needs of a keyspace. It knows nothing of how batches are replicated.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "redis/model/batch.h"
+#include "redis/model/state.h"
+#include "replica/operations.h"
+#include "storage/backup.h"
+
+namespace quorate::api::redis {
+
+// What this node believes, without asking another.
+struct Standing {
+  struct Member {
+    std::uint64_t id = 0;
+    std::string address;  // where its peers reach it
+    bool voter = true;
+    std::string note{};  // behind its role
+  };
+  std::string keyspace;
+  std::string protocol;
+  std::uint64_t self = 0;
+  std::uint64_t leader = 0;  // 0: none
+  std::uint64_t term = 0;
+  std::uint64_t applied = 0;
+  std::vector<Member> members;
+  // Under gossip.
+  std::uint32_t n = 0;
+  std::uint32_t r = 0;
+  std::uint32_t w = 0;
+  std::vector<std::pair<const char*, std::uint64_t>> figures{};
+};
+
+// What an operator asks for.
+struct Change {
+  enum class Kind : std::uint8_t { learner, voter, remove, protocol };
+  Kind kind = Kind::learner;
+  std::string name;  // a member's address for peers, or a protocol
+};
+
+// The file of a backup without its checksum, piece by piece.
+class Backup {
+ public:
+  using Piece = std::move_only_function<void(std::expected<std::string, std::string>)>;  // or the error
+
+  Backup() = default;
+  Backup(const Backup&) = delete;
+  Backup& operator=(const Backup&) = delete;
+  virtual ~Backup() = default;
+
+  virtual void next(Piece done) = 0;  // `done` may end this object
+  [[nodiscard]] virtual bool done() const = 0;
+};
+[[nodiscard]] std::unique_ptr<Backup> backup_of(std::shared_ptr<const storage::Reader> state,
+                                                std::unique_ptr<storage::Inspection> inspection);
+
+// Each `done` is called once, possibly before the call returns.
+class Backend {
+ public:
+  using Answered = std::move_only_function<void(replica::Outcome<models::redis::Result>)>;
+  using Changed = std::function<void(std::expected<void, std::string>)>;
+  using BackupBegun = std::move_only_function<void(replica::Outcome<std::unique_ptr<Backup>>)>;
+
+  Backend() = default;
+  Backend(const Backend&) = delete;
+  Backend& operator=(const Backend&) = delete;
+  virtual ~Backend() = default;
+
+  virtual void write(models::redis::Batch batch, Answered done) = 0;
+  virtual void read(models::redis::Batch batch, Answered done) = 0;  // none of its commands writes
+
+  [[nodiscard]] virtual const models::redis::State& state() const = 0;  // of this node's copy
+  [[nodiscard]] virtual Standing standing() const = 0;
+  virtual void change(const Change& change, Changed done) = 0;
+  virtual void begin_backup(BackupBegun done) = 0;
+};
+
+}  // namespace quorate::api::redis

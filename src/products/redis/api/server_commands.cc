@@ -1,0 +1,146 @@
+// What a node tells of itself. None of it needs a quorum.
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include "redis/api/conversation.h"
+
+namespace quorate::api::redis {
+namespace {
+
+using Named = std::vector<std::pair<std::string_view, std::string>>;
+
+std::string databases_text(const models::redis::State& state) {
+  std::string text;
+  for (std::size_t i = 0; i < state.databases.size(); ++i) {
+    const auto& each = state.databases[i];
+    if (each.keys != 0)
+      text += fmt::format("db{}:keys={},expires={},avg_ttl=0\r\n", i, each.keys, each.expiring);
+  }
+  return text;
+}
+
+std::string standing_text(const Standing& standing, const models::redis::State& state) {
+  std::string figures;
+  for (const auto& [name, value] : standing.figures) figures += fmt::format("{}:{}\r\n", name, value);
+  return fmt::format(
+      "keyspace:{}\r\nprotocol:{}\r\nmember:{}\r\nleader:{}\r\nterm:{}\r\napplied:{}\r\nrevision:{}\r\n{}",
+      standing.keyspace, standing.protocol, standing.self, standing.leader, standing.term, standing.applied,
+      state.revision, figures);
+}
+
+// Every node takes writes, so each calls itself a master.
+Named info_sections(const Port& port, const http::Limits& limits) {
+  const models::redis::State& state = port.backend.state();
+  const auto uptime = (http::Clock::now() - port.begun) / 1s;
+  return {{"Server",
+           fmt::format("redis_version:{}\r\nredis_mode:standalone\r\nserver_name:quorate\r\narch_bits:64\r\n"
+                       "process_id:{}\r\ntcp_port:{}\r\nuptime_in_seconds:{}\r\nuptime_in_days:{}\r\n",
+                       redis_version, ::getpid(), port.settings.port, uptime, uptime / 86'400)},
+          {"Clients", fmt::format("connected_clients:{}\r\nmaxclients:{}\r\nblocked_clients:0\r\n",
+                                  port.conversations.size(), limits.max_connections)},
+          {"Memory", fmt::format("used_memory:{}\r\nmaxmemory:{}\r\nmaxmemory_policy:noeviction\r\n",
+                                 state.bytes, port.settings.quota)},
+          {"Persistence", "loading:0\r\naof_enabled:1\r\n"},
+          {"Stats", fmt::format("total_connections_received:{}\r\ntotal_commands_processed:{}\r\n"
+                                "total_net_input_bytes:{}\r\ntotal_net_output_bytes:{}\r\nevicted_keys:0\r\n",
+                                port.counts.connections, port.counts.commands, port.traffic.received,
+                                port.traffic.sent)},
+          {"Replication", "role:master\r\nconnected_slaves:0\r\n"},
+          {"Cluster", "cluster_enabled:0\r\n"},
+          {"Quorate", standing_text(port.backend.standing(), state)},
+          {"Keyspace", databases_text(state)}};
+}
+
+void describe_command(Reply& reply, const Signature& command) {
+  namespace flag = models::redis::flag;
+  std::vector<const char*> flags;
+  if (command.has(flag::writes)) flags.push_back("write");
+  if (command.has(flag::reads)) flags.push_back("readonly");
+  if (command.has(flag::grows)) flags.push_back("denyoom");
+  reply.array(10);
+  reply.bulk(command.name);
+  reply.integer(command.arity);
+  reply.set(flags.size());
+  for (const char* each : flags) reply.status(each);
+  for (const int each : {command.first_key, command.last_key, command.key_step}) reply.integer(each);
+  for (int i = 0; i < 4; ++i) reply.array(0);  // categories, tips, key specifications, subcommands
+}
+
+}  // namespace
+
+void Conversation::info(Words words) {
+  const Words asked = words.subspan(1);
+  std::string text;
+  for (const auto& section : info_sections(port_, connection_.hub().limits)) {
+    const auto names_it = [name = models::redis::lower(section.first)](std::string_view word) {
+      return is(word, name) || is(word, "all") || is(word, "default") || is(word, "everything");
+    };
+    if (!asked.empty() && std::ranges::none_of(asked, names_it)) continue;
+    text += fmt::format("{}# {}\r\n{}", text.empty() ? "" : "\r\n", section.first, section.second);
+  }
+  reply_.verbatim(text);
+}
+
+void Conversation::config(Words words) {
+  if (!is(words[1], "get") || words.size() < 3)
+    return no_subcommand(words, "only CONFIG GET. Its settings are in the keyspace's configuration");
+  const http::Limits& limits = connection_.hub().limits;
+  Named values = {{"appendfsync", "always"},
+                  {"appendonly", "yes"},
+                  {"cluster-enabled", "no"},
+                  {"databases", std::to_string(models::redis::database_count)},
+                  {"maxclients", std::to_string(limits.max_connections)},
+                  {"maxmemory", std::to_string(port_.settings.quota)},
+                  {"maxmemory-policy", "noeviction"},
+                  {"notify-keyspace-events", ""},
+                  {"port", std::to_string(port_.settings.port)},
+                  {"proto-max-bulk-len", std::to_string(port_.settings.max_request_bytes)},
+                  {"save", ""},
+                  {"timeout", std::to_string(limits.idle_timeout / 1s)}};
+  std::erase_if(values, [&words](const auto& each) {
+    return std::ranges::none_of(words.subspan(2), [&each](std::string_view pattern) {
+      return models::redis::matches(models::redis::lower(pattern), each.first);
+    });
+  });
+  reply_.map(values.size());
+  for (const auto& [name, value] : values) {
+    reply_.bulk(name);
+    reply_.bulk(value);
+  }
+}
+
+void Conversation::command(Words words) {
+  std::vector<const Signature*> all;
+  for (const auto& each : models::redis::specs()) all.push_back(&each);
+  for (const Own& each : own_commands()) all.push_back(&each);
+  if (words.size() == 1 || (words.size() == 2 && is(words[1], "info"))) {
+    reply_.array(all.size());
+    for (const Signature* each : all) describe_command(reply_, *each);
+  } else if (words.size() == 2 && is(words[1], "count")) {
+    reply_.count(all.size());
+  } else if (words.size() == 2 && is(words[1], "list")) {
+    reply_.array(all.size());
+    for (const Signature* each : all) reply_.bulk(each->name);
+  } else if (is(words[1], "info")) {
+    reply_.array(words.size() - 2);
+    for (const std::string_view name : words.subspan(2)) {
+      const auto found = std::ranges::find_if(all, [name](const auto* each) { return is(name, each->name); });
+      found == all.end() ? reply_.null() : describe_command(reply_, **found);
+    }
+  } else {
+    no_subcommand(words, "COMMAND, and COMMAND COUNT, LIST and INFO");
+  }
+}
+
+void Conversation::time(Words /*words*/) {
+  const std::int64_t now = unix_microseconds();
+  reply_.array(2);
+  reply_.bulk(std::to_string(now / 1'000'000));
+  reply_.bulk(std::to_string(now % 1'000'000));
+}
+
+}  // namespace quorate::api::redis

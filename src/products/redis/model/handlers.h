@@ -1,0 +1,69 @@
+// What each command does. One that serves several commands tells them apart by Call::name.
+#pragma once
+
+#include "models/stepwise.h"
+#include "redis/model/call.h"
+
+namespace quorate::models::redis::handle {
+
+// strings.cc
+void append(Call& call);
+void decr(Call& call);
+void delex(Call& call);
+void get(Call& call);
+void getdel(Call& call);
+void getex(Call& call);
+void getrange(Call& call);
+void getset(Call& call);
+void incr(Call& call);
+void incrbyfloat(Call& call);
+Stepwise<bool> mget(Call& call);
+Stepwise<bool> mset(Call& call);
+void set(Call& call);
+void setex(Call& call);
+void setnx(Call& call);
+void setrange(Call& call);
+void strlen(Call& call);
+
+// keys.cc
+void dbsize(Call& call);
+Stepwise<bool> del(Call& call);
+void echo(Words words, Reply& reply);
+Stepwise<bool> exists(Call& call);
+void expire(Call& call);
+void flush(Call& call);
+Stepwise<bool> keys(Call& call);
+void persist(Call& call);
+void ping(Words words, Reply& reply);
+Stepwise<bool> randomkey(Call& call);
+void rename(Call& call);
+void scan(Call& call);
+void ttl(Call& call);
+void type(Call& call);
+void unwatch(Words words, Reply& reply);
+
+// hashes.cc, with what sets have in common with hashes
+void count_members(Call& call);
+Stepwise<bool> erase_members(Call& call);
+void has_member(Call& call);
+void hget(Call& call);
+void hincrby(Call& call);
+void hincrbyfloat(Call& call);
+Stepwise<bool> hmget(Call& call);
+Stepwise<bool> hset(Call& call);
+void hsetnx(Call& call);
+void hstrlen(Call& call);
+Stepwise<bool> list_members(Call& call);
+void scan_members(Call& call);
+
+// sets.cc, with all that picks members at random
+Stepwise<bool> combine(Call& call);
+Stepwise<bool> combine_and_store(Call& call);
+Stepwise<bool> random_members(Call& call);
+Stepwise<bool> sadd(Call& call);
+Stepwise<bool> sintercard(Call& call);
+Stepwise<bool> smismember(Call& call);
+void smove(Call& call);
+Stepwise<bool> spop(Call& call);
+
+}  // namespace quorate::models::redis::handle

@@ -1,0 +1,50 @@
+// Redis's port over a replicated log: a write is a command, and a read asks a quorum first.
+#pragma once
+
+#include <deque>
+#include <memory>
+
+#include "redis/api/backend.h"
+#include "redis/model/redis_model.h"
+#include "server/service.h"
+
+namespace quorate::server {
+
+// Of the keyspace's log, whatever that holds.
+[[nodiscard]] api::redis::Standing redis_standing(const Served& served);
+void change_redis(const Served& served, const api::redis::Change& change, api::redis::Backend::Changed done);
+
+class RedisLogBackend final : public api::redis::Backend {
+ public:
+  explicit RedisLogBackend(const Served& served) : served_(served) {}
+  ~RedisLogBackend() override { *alive_ = false; }
+
+  void write(models::redis::Batch batch, Answered done) override;
+  void read(models::redis::Batch batch, Answered done) override;
+  [[nodiscard]] const models::redis::State& state() const override { return model().state(); }
+  [[nodiscard]] api::redis::Standing standing() const override { return redis_standing(served_); }
+  void change(const api::redis::Change& change, Changed done) override {
+    change_redis(served_, change, std::move(done));
+  }
+  void begin_backup(BackupBegun done) override;
+
+ private:
+  struct LongRead {
+    std::unique_ptr<models::redis::Reading> reading;
+    Answered done;
+  };
+
+  [[nodiscard]] models::redis::RedisModel& model() const {
+    return static_cast<models::redis::RedisModel&>(served_.keyspace.model());
+  }
+  void read_now(models::redis::Batch batch, Answered done);
+  void step_soon();
+  void step();
+
+  const Served& served_;
+  std::deque<LongRead> long_reads_;  // the first few take turns
+  boost::asio::steady_timer next_step_{served_.io()};
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace quorate::server

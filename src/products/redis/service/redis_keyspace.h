@@ -1,0 +1,24 @@
+// A keyspace with Redis's model, served to its clients.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "observatory/subjects.h"
+#include "server/service.h"
+
+namespace quorate::api::redis {
+class Backend;
+}
+
+namespace quorate::server {
+
+[[nodiscard]] std::unique_ptr<models::Model> make_redis_model(std::uint64_t answer_bytes);
+[[nodiscard]] std::unique_ptr<Service> serve_redis(const Served& served);
+// With values that merge. It is ready when `serves` says so, whether its log has a leader or not.
+using MakeRedisBackend = std::function<std::unique_ptr<api::redis::Backend>(const Served& lasting)>;
+using MakeRedisSubject = std::function<SubjectPtr(const Served& lasting, api::redis::Port& port)>;
+[[nodiscard]] std::unique_ptr<Service> serve_redis_by(const Served& served, const MakeRedisBackend& backend,
+                                                      MakeRedisSubject subject, std::function<bool()> serves);
+
+}  // namespace quorate::server

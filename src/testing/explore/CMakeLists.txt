@@ -1,0 +1,16 @@
+# The list of protocols that can be explored: each has a function explored() in the namespace of its folder.
+set(explored paxos raft multi_paxos zab)
+set(declarations "")
+set(entries "")
+set(libraries "")
+foreach(name IN LISTS explored)
+  quorate_library(${name}_explored SOURCES ${name}/explored.cc DEPENDS quorate_${name} PkgConfig::xxhash)
+  quorate_test(${name}_explored SOURCES ${name}/explored_test.cc DEPENDS quorate_${name}_explored)
+  string(APPEND declarations "namespace quorate::${name} {\nexplore::Report explored(const explore::Bounds& bounds);\n}\n")
+  string(APPEND entries "    {\"${name}\", ${name}::explored},\n")
+  list(APPEND libraries quorate_${name}_explored)
+endforeach()
+configure_file(explored.cc.in explored.cc @ONLY)
+quorate_library(explore SOURCES explore.cc ${CMAKE_CURRENT_BINARY_DIR}/explored.cc
+                DEPENDS ${libraries} PkgConfig::xxhash fmt::fmt)
+quorate_test(explore SOURCES explore_test.cc DEPENDS quorate_explore)
