@@ -81,6 +81,14 @@ class Command {
   // With no more patience than `limit`, to connect and for each call.
   [[nodiscard]] std::unique_ptr<client::Client> connect(std::vector<client::Endpoint> endpoints,
                                                         std::chrono::nanoseconds limit) const;
+  // For calls of the admin service. It checks the login of --user itself, so this needs no quorum.
+  [[nodiscard]] std::unique_ptr<client::Client> connect_as_operator(
+      std::vector<client::Endpoint> endpoints) const;
+  // From now on, endpoints() falls back on the local cluster whatever its model is.
+  void allow_any_model() const { any_model_ = true; }
+  void prefer(std::vector<client::Endpoint> endpoints) const {
+    preferred_ = std::move(endpoints);
+  }  // for endpoints()
   // The options of connect() with a TLS context of their own. Threads must not share one.
   [[nodiscard]] client::Options options_for_thread() const;
   [[nodiscard]] std::vector<client::Endpoint> endpoints() const;
@@ -107,6 +115,7 @@ class Command {
   [[nodiscard]] std::shared_ptr<tls::Context> tls() const;
   [[nodiscard]] std::expected<client::Metadata, client::Status> log_in(
       const std::vector<client::Endpoint>& endpoints) const;
+  [[nodiscard]] std::pair<std::string, std::string> login() const;  // of --user
   [[nodiscard]] std::string advice_on(const std::string& failure) const;
 
   CLI::App app_;
@@ -115,6 +124,9 @@ class Command {
   mutable std::string local_ca_;                         // of the local cluster, if that is meant
   mutable std::shared_ptr<tls::Context> tls_;            // once it was needed
   mutable std::optional<client::Metadata> credentials_;  // likewise
+  mutable bool any_model_ = false;
+  mutable std::vector<client::Endpoint> preferred_;
+  mutable std::optional<std::pair<std::string, std::string>> login_;  // the password is asked for only once
 };
 
 // Ends a verb from anywhere below Command::run: prints `Error: text` and exits with `code`.

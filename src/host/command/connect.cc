@@ -4,7 +4,9 @@
 
 #include "cli/dev/dev_plan.h"
 #include "client/etcd.h"
+#include "client/login.h"
 #include "command/command.h"
+#include "command/text/text.h"
 #include "tls/context.h"
 
 namespace quorate::cli {
@@ -27,14 +29,15 @@ std::optional<LocalCluster> cluster_in(const std::string& directory) {
 }
 
 // The one that runs from here, or the one started last, wherever; else what was here, whose nodes may run by
-// themselves.
-LocalCluster local_cluster(const std::string& model) {
+// themselves. With `any_model`, `model` only chooses the port that is tried last.
+LocalCluster local_cluster(const std::string& model, bool any_model) {
   std::string directory = kLocalData;
   if (!is_running(directory)) {
     const std::string last = remembered_cluster();
     if (!last.empty() && is_running(last)) directory = last;
   }
-  if (auto found = cluster_in(directory); found && found->model == model) return *std::move(found);
+  if (auto found = cluster_in(directory); found && (any_model || found->model == model))
+    return *std::move(found);
   return {"127.0.0.1:" + std::to_string(usual_port(model)), "", model};
 }
 
@@ -71,12 +74,14 @@ std::shared_ptr<tls::Context> Command::tls() const {
   return tls_ = std::move(*context);
 }
 
-std::vector<Endpoint> Command::endpoints() const { return endpoints_of("etcd"); }
+std::vector<Endpoint> Command::endpoints() const {
+  return preferred_.empty() ? endpoints_of("etcd") : preferred_;
+}
 std::vector<Endpoint> Command::zookeeper_endpoints() const { return endpoints_of("zookeeper"); }
 
 std::vector<Endpoint> Command::endpoints_of(const std::string& model) const {
   if (!globals_.endpoints.empty()) return endpoints(globals_.endpoints);
-  const auto local = local_cluster(model);
+  const auto local = local_cluster(model, any_model_);
   local_ca_ = local.ca;
   return endpoints(local.endpoints);
 }
@@ -95,9 +100,14 @@ std::vector<Endpoint> Command::endpoints(const std::string& list) const {
 
 std::chrono::nanoseconds Command::patience() const { return nanoseconds_of(globals_.command_timeout); }
 
+std::pair<std::string, std::string> Command::login() const {
+  if (!login_) login_ = split_user(globals_.user, globals_.password);
+  return *login_;
+}
+
 std::string Command::user_and_password() const {
   if (globals_.user.empty()) return {};
-  const auto [name, password] = split_user(globals_.user, globals_.password);
+  const auto [name, password] = login();
   return name + ":" + password;
 }
 
@@ -128,7 +138,7 @@ client::Options Command::options(std::vector<Endpoint> endpoints) const {
 std::expected<client::Metadata, client::Status> Command::log_in(
     const std::vector<Endpoint>& endpoints) const {
   client::rpc::pb::AuthenticateRequest request;
-  const auto [name, password] = split_user(globals_.user, globals_.password);
+  const auto [name, password] = login();
   request.set_name(name);
   request.set_password(password);
   const auto answer = client::Client(options(endpoints)).call(client::rpc::authenticate, request);
@@ -166,6 +176,17 @@ std::unique_ptr<client::Client> Command::connect(std::vector<Endpoint> endpoints
     all.prove = [this, endpoints = std::move(endpoints)] { return log_in(endpoints); };
   all.dial_timeout = std::min(all.dial_timeout, limit);
   all.command_timeout = std::min(all.command_timeout, limit);
+  return std::make_unique<client::Client>(std::move(all));
+}
+
+// A node of an earlier release refuses such a token, and the client then logs in as it does with etcd.
+std::unique_ptr<client::Client> Command::connect_as_operator(std::vector<Endpoint> endpoints) const {
+  auto all = options(endpoints);
+  if (!globals_.user.empty()) {
+    const auto [name, password] = login();
+    all.metadata = {{"token", std::string(client::login_prefix) + base64(name + '\n' + password)}};
+    all.prove = [this, endpoints = std::move(endpoints)] { return log_in(endpoints); };
+  }
   return std::make_unique<client::Client>(std::move(all));
 }
 

@@ -52,8 +52,10 @@ struct MemberView {
   std::optional<std::uint64_t> lag{};  // committed entries that it has not applied; none: it has not told
   bool rejoining = false;
   std::string url{};
+  std::string trouble{};  // why it serves no client
+  bool stalled = false;   // it has applied nothing for a while, though others were further even before that
 };
-BOOST_DESCRIBE_STRUCT(MemberView, (), (node, votes, reach, lag, rejoining, url))
+BOOST_DESCRIBE_STRUCT(MemberView, (), (node, votes, reach, lag, rejoining, url, trouble, stalled))
 
 struct KeyspaceView {
   Replica whole{};  // what its nodes tell, put together
@@ -80,6 +82,13 @@ struct EventView {
 };
 BOOST_DESCRIBE_STRUCT(EventView, (), (event, seen_by))
 
+struct OpenPorts {  // of one keyspace and one use, at all nodes
+  std::string keyspace{};
+  PortUse use = PortUse::clients;
+  std::vector<std::string> urls{};
+};
+BOOST_DESCRIBE_STRUCT(OpenPorts, (), (keyspace, use, urls))
+
 struct Overview {
   NodeId self{};
   WallTime at{};
@@ -93,10 +102,12 @@ struct Overview {
   std::vector<Moment> moments{};
   std::vector<EventView> events{};  // the latest first
   DevState dev{};
+  std::vector<OpenPorts> open_ports{};
+  std::uint64_t ports_untried = 0;  // a later overview may find more
 };
 BOOST_DESCRIBE_STRUCT(Overview, (),
                       (self, at, verdict, findings, nodes, keyspace_count, keyspaces, step, span, moments,
-                       events, dev))
+                       events, dev, open_ports, ports_untried))
 
 struct Sight {
   std::string keyspace{};      // at whose port the viewer is

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -80,11 +81,34 @@ struct Replica {
   std::vector<Hot> hot_keys{};
   std::vector<Hot> hot_ranges{};
   std::vector<Shard> shards{};
+  std::string trouble{};                          // why this node serves no client of it; empty: it does
+  std::optional<std::uint64_t> applied_before{};  // 10 to 20 s ago; none: the node has not run so long
+  bool has_login = false;                         // clients must log in, or show a certificate
+  bool has_tls = false;
 };
 BOOST_DESCRIBE_STRUCT(Replica, (),
                       (keyspace, model, protocol, url, seats, quorum, has_leaders, leader, generation, epoch,
                        committed, applied, asleep, rejoining, byzantine, election_timeout, elections, writes,
-                       reads, bytes, quota, alarms, facts, hot_keys, hot_ranges, shards))
+                       reads, bytes, quota, alarms, facts, hot_keys, hot_ranges, shards, trouble,
+                       applied_before, has_login, has_tls))
+
+// A port where anybody who can connect is served.
+BOOST_DEFINE_ENUM_CLASS(PortUse, clients, metrics, peers)
+struct OpenPort {
+  std::string keyspace{};  // empty for the port of peers
+  PortUse use = PortUse::clients;
+  std::string url{};
+};
+BOOST_DESCRIBE_STRUCT(OpenPort, (), (keyspace, use, url))
+
+// A client port that has failed its latest trial (observatory/port_trials.h).
+struct PortProblem {
+  std::string keyspace{};
+  std::string url{};
+  std::string problem{};
+  bool relayed = false;  // the node hands its clients on to another
+};
+BOOST_DESCRIBE_STRUCT(PortProblem, (), (keyspace, url, problem, relayed))
 
 struct Certificate {
   std::string keyspace{};  // to whose clients it is shown; empty: to other nodes
@@ -149,9 +173,15 @@ struct Report {
   std::vector<Certificate> certificates{};
   std::vector<Point> points{};
   std::vector<Event> events{};
+  std::vector<OpenPort> open_ports{};
+  bool peer_tls = false;
+  bool tries_ports = false;  // releases before 0.4 do not, and they answer no trial
+  std::vector<PortProblem> port_problems{};
+  std::uint64_t ports_untried = 0;  // their trials have not ended yet
 };
 BOOST_DESCRIBE_STRUCT(Report, (),
                       (name, zone, version, uptime, bytes_on_disk, free_bytes, low_on_space, flushing, links,
-                       replicas, certificates, points, events))
+                       replicas, certificates, points, events, open_ports, peer_tls, tries_ports,
+                       port_problems, ports_untried))
 
 }  // namespace quorate::dashboard

@@ -34,6 +34,10 @@ struct Viewer {
   std::string proof{};  // the subject's own
 };
 
+// What a login may do through the admin service. A manager changes members, the protocol and the pool. Only
+// full authority also reads all data, as a backup does.
+enum class Authority : std::uint8_t { none, manager, full };
+
 // What there is.
 
 struct Shelf {  // "keys", "services"
@@ -89,8 +93,9 @@ struct Item {
   std::vector<Version> versions{};  // the present one first
   std::string remark{};             // what is left out
   std::vector<Section> sections{};
+  bool deletable = false;  // also where it is not editable, which implies it
 };
-BOOST_DESCRIBE_STRUCT(Item, (), (found, editable, stamp, facts, versions, remark, sections))
+BOOST_DESCRIBE_STRUCT(Item, (), (found, editable, stamp, facts, versions, remark, sections, deletable))
 
 struct Feed {
   std::vector<Row> rows{};  // the oldest first
@@ -130,6 +135,12 @@ class Subject {
   // For every request. `done` is not called once the subject is gone; an error means "try again".
   virtual void log_in(const Login& login, std::move_only_function<void(Told<Viewer>)> done) = 0;
   [[nodiscard]] virtual bool may_see(const Viewer& viewer, std::string_view key) = 0;  // that it is there
+  // `viewer` is what log_in() has made of `login`.
+  [[nodiscard]] virtual Authority authority(const Login& /*login*/, const Viewer& viewer) {
+    return viewer.rank == Viewer::Rank::admin ? Authority::full : Authority::none;
+  }
+  // Whether a client without a login can read or write data.
+  [[nodiscard]] virtual bool open_to_anybody() { return asks() == Asks::nothing; }
 
   [[nodiscard]] virtual bool busy() { return false; }  // the following are asked again a moment later
   [[nodiscard]] virtual std::vector<Shelf> shelves() = 0;

@@ -5,6 +5,7 @@
 
 #include "http/http2_stream.h"
 #include "http/share.h"
+#include "http/text.h"
 
 namespace quorate::http {
 
@@ -15,6 +16,12 @@ constexpr std::string_view http2_start = "PRI ";
 constexpr std::size_t write_turn = 256U << 10U;
 constexpr std::size_t lean_turn = 16U << 10U;  // while too much waits for clients
 constexpr int most_ticks_skipped = 100;        // TLS can block on output of its own, without a flush
+
+struct NoSuchPage final : Handler {
+  void handle(Exchange& exchange) override {
+    answer_text(exchange, 404, plain_text_type, "404 page not found\n");
+  }
+};
 }  // namespace
 
 Hub::Hub(boost::asio::io_context& reactor, Handler& the_handler, Limits the_limits)
@@ -27,17 +34,25 @@ Hub::Hub(boost::asio::io_context& reactor, Handler& the_handler, Limits the_limi
 Hub::~Hub() = default;
 
 Handler& Hub::handler_of(const Exchange& exchange) const {
-  if (guest == nullptr || !exchange.target().starts_with(guest_path)) return *handler;
-  const std::string_view rest = exchange.path().substr(guest_path.size());
-  return rest.empty() || rest.front() == '/' ? *guest : *handler;
+  const std::string_view path = exchange.path();
+  for (const Guest& guest : guests) {
+    if (guest.claims(path)) return *guest.handler;
+  }
+  // On a port that speaks another protocol, a connection that came for a guest must reach nothing else.
+  static NoSuchPage nobody;
+  return speaker ? nobody : *handler;
 }
 
-// A whole request line, since "GET /ui" alone is also a command of Redis.
+// It takes a whole request line, since "GET /ui" alone is also a command of Redis.
 bool Hub::asks_guest(std::string_view first_bytes) const {
-  if (guest == nullptr) return false;
+  if (guests.empty()) return false;
   const std::string_view line = first_bytes.substr(0, first_bytes.find("\r\n"));
-  const bool known = line.starts_with("GET ") || line.starts_with("POST ");
-  return known && line.ends_with(" HTTP/1.1") && line.substr(line.find(' ') + 1).starts_with(guest_path);
+  if (line == "PRI * HTTP/2.0") return true;
+  const bool known = line.starts_with("GET ") || line.starts_with("POST ") || line.starts_with("HEAD ");
+  if (!known || !(line.ends_with(" HTTP/1.1") || line.ends_with(" HTTP/1.0"))) return false;
+  const std::string_view target = line.substr(line.find(' ') + 1);
+  const std::string_view path = target.substr(0, target.find_first_of(" ?"));
+  return std::ranges::any_of(guests, [path](const Guest& guest) { return guest.claims(path); });
 }
 
 void Hub::flush_soon(Connection& connection) {

@@ -40,8 +40,11 @@ struct Hub {
   std::size_t calls = 0;     // open streams of HTTP/2
   bool plain_too = false;    // beside TLS
   Strikes strikes;
-  Handler* guest = nullptr;     // it has one path, and all below that
-  std::string_view guest_path;  // a literal
+  struct Guest {  // a handler of some paths, beside whatever the port speaks
+    std::function<bool(std::string_view path)> claims;
+    Handler* handler;
+  };
+  std::vector<Guest> guests;
 
   [[nodiscard]] Handler& handler_of(const Exchange& exchange) const;
   [[nodiscard]] bool asks_guest(std::string_view first_bytes) const;  // of a connection

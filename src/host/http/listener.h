@@ -32,12 +32,9 @@ class Listener {
   // listener's connections, and is told before the first of them.
   void speak(Speaker speaker) { hub_.speaker = std::move(speaker); }
   void serve_plain_too() { hub_.plain_too = true; }  // each client chooses, where there is TLS
-  // Another handler gets the requests for `path` and below, also where another protocol is spoken. It
-  // outlives the listener's connections, and `path` is a literal.
-  void host(std::string_view path, Handler& guest) {
-    hub_.guest_path = path;
-    hub_.guest = &guest;
-  }
+  // Another handler gets the requests for the paths that it claims, also where another protocol than HTTP is
+  // spoken. It outlives the listener's connections.
+  void host(Hub::Guest guest) { hub_.guests.push_back(std::move(guest)); }
 
   // A client that somebody else has accepted, on the same `io`. Neither needs listen(). A client beyond the
   // limits, or after shutdown() or close(), is turned away: the socket is closed, or null is returned.

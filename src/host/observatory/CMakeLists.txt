@@ -1,8 +1,9 @@
 # The recorder puts messages in the same words as the simulator does.
 quorate_library(observatory
   SOURCES calls.cc logbook.cc logbook_events.cc meter.cc observatory.cc pages.cc recorder.cc reel.cc wiretap.cc
-          workshop.cc brief.cc
-  DEPENDS quorate_dashboard quorate_dashboard_page quorate_runtime quorate_cluster quorate_registry quorate_http boost_json)
+          workshop.cc brief.cc port_trials.cc
+  DEPENDS quorate_dashboard quorate_dashboard_page quorate_runtime quorate_cluster quorate_registry quorate_http boost_json
+          quorate_server)
 target_compile_definitions(quorate_observatory PRIVATE QUORATE_VERSION="${PROJECT_VERSION}")
 quorate_seldom_runs(quorate_observatory)
 quorate_library(subjects

@@ -176,6 +176,8 @@ void DashboardPages::item(const CallPtr& call) {
                         if (!item) return call->refuse(403, item.error());
                         const bool cut = !item->versions.empty() &&
                                          item->versions.front().value.size() != item->versions.front().size;
+                        item->deletable =
+                            item->found && (item->deletable || item->editable) && allows_edits();
                         item->editable = item->editable && allows_edits() && !cut;
                         call->answer(dashboard::json_of(*item));
                       });

@@ -59,9 +59,9 @@ Logbook::Logbook(runtime::Node& node, const cluster::Pool* pool, const Config& c
   look();
 }
 
-void Logbook::show(const Keyspace& config, dashboard::Subject& subject) {
+void Logbook::show(const Keyspace& config, dashboard::Subject& subject, Trouble trouble) {
   node_.lanes().gather();
-  shown_[config.name] = {&config, &subject};
+  shown_[config.name] = {&config, &subject, std::move(trouble)};
   if (runtime::Keyspace* its = replica(config.name)) meter_of(*its).keys_of = subject.keys_of();
 }
 
@@ -113,6 +113,39 @@ void Logbook::add_subject(dashboard::Replica& replica) const {
       replica.quorum = quorum_of(voters_of(replica), replica.byzantine, tuned->write_quorum);
   }
   shown->second.subject->describe(replica);
+  replica.trouble = shown->second.trouble();
+  replica.has_tls = std::ranges::any_of(config.listen, &net::Address::tls);
+  replica.has_login = !shown->second.subject->open_to_anybody() ||
+                      (replica.has_tls && config.tls && config.tls->demands_certificates());
+}
+
+void Logbook::add_open_ports(dashboard::Report& report) const {
+  using dashboard::PortUse;
+  const auto add = [&report](const std::string& keyspace, PortUse use, const std::vector<net::Address>& all,
+                             const std::optional<tls::Settings>& tls) {
+    for (const net::Address& address : all) {
+      const bool guarded = address.tls && tls && tls->demands_certificates();
+      // The permissions of its file guard a Unix socket.
+      if (!guarded && address.path.empty())
+        report.open_ports.push_back({keyspace, use, net::to_url(address)});
+    }
+  };
+  for (const auto& [name, shown] : shown_) {
+    const Keyspace& config = *shown.config;
+    if (shown.subject->open_to_anybody() && !config.hidden)
+      add(name, PortUse::clients, config.listen, config.tls);
+    add(name, PortUse::metrics, config.listen_metrics, config.metrics_tls ? config.metrics_tls : config.tls);
+  }
+  if (!config_.peer_secrets) add("", PortUse::peers, config_.listen_peers, config_.peer_tls);
+  report.peer_tls = std::ranges::any_of(config_.listen_peers, &net::Address::tls);
+}
+
+dashboard::Replica Logbook::describe(const Keyspace& config, runtime::Keyspace* log) const {
+  node_.lanes().gather();
+  if (log != nullptr) return describe(*log);
+  dashboard::Replica replica{.keyspace = config.name, .protocol = config.protocol, .has_leaders = false};
+  add_subject(replica);
+  return replica;
 }
 
 dashboard::Replica Logbook::describe(runtime::Keyspace& keyspace) const {
@@ -181,11 +214,13 @@ dashboard::Report Logbook::report(dashboard::Span span) {
     report.replicas.push_back(std::move(replica));
   }
   for (const auto& [name, shown] : shown_) {
-    if (logs.contains(name)) continue;
-    dashboard::Replica other{.keyspace = name, .protocol = shown.config->protocol, .has_leaders = false};
-    add_subject(other);
-    report.replicas.push_back(std::move(other));
+    if (!logs.contains(name)) report.replicas.push_back(describe(*shown.config, nullptr));
   }
+  for (dashboard::Replica& replica : report.replicas) {
+    if (const auto progress = progress_.find(replica.keyspace); progress != progress_.end())
+      replica.applied_before = progress->second.older;
+  }
+  add_open_ports(report);
   for (const dashboard::Event& event : events_) {
     if (event.at > wall_time() - 1h) report.events.push_back(event);
   }

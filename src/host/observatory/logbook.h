@@ -3,6 +3,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -27,9 +28,12 @@ class Logbook {
  public:
   Logbook(runtime::Node& node, const cluster::Pool* pool, const Config& config);
 
-  // From any lane. Both outlive hide().
-  void show(const Keyspace& config, dashboard::Subject& subject);
+  using Trouble = std::function<std::string()>;  // why the keyspace serves no client here; empty: it does
+
+  // These three are for any lane. The arguments of show() outlive hide().
+  void show(const Keyspace& config, dashboard::Subject& subject, Trouble trouble);
   void hide(const Keyspace& config, const dashboard::Subject& subject);
+  [[nodiscard]] dashboard::Replica describe(const Keyspace& config, runtime::Keyspace* log) const;
 
   [[nodiscard]] dashboard::Report report(dashboard::Span span);
   [[nodiscard]] std::map<NodeId, dashboard::Known> nodes() const;
@@ -44,6 +48,11 @@ class Logbook {
   struct Shown {
     const Keyspace* config;
     dashboard::Subject* subject;
+    Trouble trouble;
+  };
+  struct Progress {  // what a replica had applied at two moments, ten seconds apart
+    std::optional<std::uint64_t> older{};
+    std::uint64_t newer = 0;
   };
   struct Watched {  // link
     bool up = false;
@@ -56,12 +65,14 @@ class Logbook {
   [[nodiscard]] std::vector<runtime::Keyspace*> replicas() const;
   [[nodiscard]] dashboard::Replica describe(runtime::Keyspace& keyspace) const;
   void add_subject(dashboard::Replica& replica) const;
+  void add_open_ports(dashboard::Report& report) const;
   [[nodiscard]] std::string name_of(NodeId node) const;
   [[nodiscard]] const std::vector<dashboard::Certificate>& certificates();
 
   void look();
   void look_at(runtime::Keyspace& keyspace, dashboard::Point& point);
   void compare(const dashboard::Replica& before, const dashboard::Replica& now);
+  void look_at_progress();
   void look_at_links();
   void look_at_pool();
   void note(dashboard::Event event);
@@ -73,6 +84,8 @@ class Logbook {
   Instant started_;
   Instant looked_at_;
   std::map<std::string, Shown> shown_;
+  std::map<std::string, Progress> progress_;
+  Instant progress_noted_at_ = Instant::min();
   dashboard::History history_;
   dashboard::Timing flushes_;  // since the start
   std::deque<dashboard::Event> events_;

@@ -39,6 +39,7 @@ void Logbook::look() {
   point.flushing = {flushes.count - flushes_.count, flushes.sum - flushes_.sum};
   flushes_ = flushes;
   history_.add(wall_time(), point);
+  look_at_progress();
   look_at_links();
   look_at_pool();
   if (const bool low = node_.low_on_space(); low != std::exchange(low_on_space_, low)) {
@@ -97,6 +98,22 @@ void Logbook::compare(const dashboard::Replica& before, const dashboard::Replica
   for (const std::string& alarm : before.alarms) {
     if (std::ranges::count(now.alarms, alarm) == 0)
       tell(Level::fine, "alarm", "the alarm " + alarm + " is over");
+  }
+}
+
+void Logbook::look_at_progress() {
+  if (looked_at_ < progress_noted_at_ + 10s) return;
+  progress_noted_at_ = looked_at_;
+  const auto before = std::exchange(progress_, {});
+  const auto keep = [&](const std::string& name, std::uint64_t applied) {
+    const auto known = before.find(name);
+    progress_[name] = {known != before.end() ? std::optional(known->second.newer) : std::nullopt, applied};
+  };
+  const runtime::Keyspace* directory = pool_ != nullptr ? pool_->replica(cluster::directory_serial) : nullptr;
+  for (runtime::Keyspace* each : replicas())
+    keep(each == directory ? dashboard::directory_name : each->name(), each->replica().applied().value);
+  for (const auto& [name, shown] : shown_) {
+    if (!progress_.contains(name)) keep(name, describe(*shown.config, nullptr).applied);
   }
 }
 

@@ -46,7 +46,10 @@ KeyspaceId channel() { return runtime::keyspace_id("/dashboard"); }
 }  // namespace observed
 
 Observatory::Observatory(runtime::Node& node, const cluster::Pool* pool, const Config& config)
-    : node_(node), logbook_(node, pool, config), workshop_(Workshop::inherited(node)) {
+    : node_(node),
+      logbook_(node, pool, config),
+      trials_(node, pool, config, logbook_),
+      workshop_(Workshop::inherited(node)) {
   node_.wiring().tune_in(observed::channel(),
                          [this](NodeId from, const Bytes& frame) { receive(from, frame); });
 }
@@ -87,8 +90,10 @@ void Observatory::receive(NodeId from, const Bytes& frame) {
   } else if (!logbook_.nodes().contains(from)) {
     return;  // it was removed, or has not joined yet
   } else if (const auto* ask = std::get_if<observed::Ask>(&*message)) {
-    observed::Told answer{ask->id, wall_time(), logbook_.report(ask->span)};
-    node_.send(from, observed::channel(), codec::encode(observed::Message(std::move(answer))));
+    make_report(ask->span, [this, from, id = ask->id](dashboard::Report report) {
+      observed::Told answer{id, wall_time(), std::move(report)};
+      node_.send(from, observed::channel(), codec::encode(observed::Message(std::move(answer))));
+    });
   } else if (const auto* record = std::get_if<observed::Record>(&*message)) {
     tape(from, record->id, record->keyspace, record->length);
   }
@@ -105,12 +110,19 @@ void Observatory::survey(dashboard::Span span, Surveyed done) {
   });
 }
 
+void Observatory::make_report(dashboard::Span span, std::function<void(dashboard::Report)> done) {
+  trials_.run([this, span, done = std::move(done)] {
+    dashboard::Report report = logbook_.report(span);
+    trials_.add_to(report);
+    done(std::move(report));
+  });
+}
+
 void Observatory::begin(Surveying& surveying, dashboard::Span span) {
   surveying.id = node_.io().env().rng.next();
   surveying.survey = std::make_shared<dashboard::Survey>(dashboard::Survey{
       .self = node_.id(), .span = span, .nodes = logbook_.nodes(), .placed = logbook_.placed()});
   dashboard::Survey& survey = *surveying.survey;
-  survey.answers[node_.id()] = {logbook_.report(span)};
   survey.at = wall_time();
   const Bytes ask = codec::encode(observed::Message(observed::Ask{surveying.id, span}));
   for (const auto& [id, known] : survey.nodes) {
@@ -118,9 +130,17 @@ void Observatory::begin(Surveying& surveying, dashboard::Span span) {
     surveying.awaited.insert(id);
     node_.send(id, observed::channel(), ask);
   }
-  if (surveying.awaited.empty()) return end(surveying);
+  surveying.awaited.insert(node_.id());
   later(observed::patience, [this, &surveying, id = surveying.id] {
-    if (surveying.id == id && !surveying.awaited.empty()) end(surveying);
+    if (surveying.id != id || surveying.awaited.empty()) return;
+    if (surveying.awaited.contains(node_.id()))
+      surveying.survey->answers[node_.id()] = {logbook_.report(surveying.survey->span)};
+    end(surveying);
+  });
+  make_report(span, [this, &surveying, id = surveying.id](dashboard::Report report) {
+    if (surveying.id != id || surveying.awaited.erase(node_.id()) == 0) return;
+    surveying.survey->answers[node_.id()] = {std::move(report)};
+    if (surveying.awaited.empty()) end(surveying);
   });
 }
 

@@ -9,6 +9,7 @@
 
 #include "dashboard/tape.h"
 #include "observatory/logbook.h"
+#include "observatory/port_trials.h"
 #include "observatory/wiretap.h"
 
 namespace quorate::server {
@@ -51,6 +52,7 @@ class Observatory {
   void at_home(std::move_only_function<void()> call);
   void later(Duration time, std::move_only_function<void()> call);
   void receive(NodeId from, const Bytes& frame);
+  void make_report(dashboard::Span span, std::function<void(dashboard::Report)> done);
   void begin(Surveying& surveying, dashboard::Span span);
   void end(Surveying& surveying);
   void tape(NodeId asker, std::uint64_t id, const std::string& keyspace, Duration length);
@@ -58,6 +60,7 @@ class Observatory {
 
   runtime::Node& node_;
   Logbook logbook_;
+  PortTrials trials_;
   Wiretap wiretap_{node_, logbook_};
   std::unique_ptr<Workshop> workshop_;
   std::map<dashboard::Span, Surveying> surveys_;

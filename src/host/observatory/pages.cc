@@ -68,7 +68,7 @@ DashboardPages::DashboardPages(const Place& place, std::unique_ptr<dashboard::Su
     : place_(place),
       subject_(std::move(subject)),
       access_(rules_of_dashboard(place.node_config, place.config)) {
-  place_.observatory.logbook().show(place_.config, *subject_);
+  place_.observatory.logbook().show(place_.config, *subject_, place_.trouble);
 }
 
 DashboardPages::~DashboardPages() { place_.observatory.logbook().hide(place_.config, *subject_); }

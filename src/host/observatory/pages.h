@@ -3,6 +3,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -27,12 +28,16 @@ class DashboardPages final : public http::Handler {
     node::Lane& lane;
     const Config& node_config;
     const Keyspace& config;
-    bool runs_pool = false;  // its admins see the health of all keyspaces
+    bool runs_pool = false;                  // its admins see the health of all keyspaces
+    std::function<std::string()> trouble{};  // see Logbook::show()
   };
 
   DashboardPages(const Place& place, std::unique_ptr<dashboard::Subject> subject);
   ~DashboardPages() override;
 
+  [[nodiscard]] static bool claims(std::string_view asked) {
+    return asked.starts_with(path) && (asked.size() == path.size() || asked[path.size()] == '/');
+  }
   void handle(http::Exchange& exchange) override;
 
  private:

@@ -31,7 +31,7 @@ using SubjectPtr = std::unique_ptr<dashboard::Subject>;
 [[nodiscard]] SubjectPtr gossip_subject(const Keyspace& config, const eventual::Group& group,
                                         api::redis::Port& port);
 // `more` tells of a chain what the dashboard knows of any log.
-[[nodiscard]] SubjectPtr ledger_subject(const models::ethereum::Books& books,
+[[nodiscard]] SubjectPtr ledger_subject(const Keyspace& config, const models::ethereum::Books& books,
                                         std::function<void(dashboard::Replica&)> more = nullptr);
 
 }  // namespace quorate::server

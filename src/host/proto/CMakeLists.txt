@@ -31,3 +31,23 @@ if(QUORATE_SANITIZE)
   target_compile_options(quorate_etcd_proto PRIVATE -fsanitize=${QUORATE_SANITIZE} -fno-omit-frame-pointer -O0)
 endif()
 target_link_libraries(quorate_etcd_proto PUBLIC protobuf::libprotobuf)
+
+# quorate_proto(NAME): NAME.proto as the library quorate_NAME_proto. It may import the files above.
+function(quorate_proto name)
+  set(proto ${CMAKE_CURRENT_SOURCE_DIR}/${name}.proto)
+  set(output ${generated_root}/api/proto/${name}.pb)
+  add_custom_command(
+    OUTPUT ${output}.cc ${output}.h
+    COMMAND ${CMAKE_COMMAND} -E make_directory ${generated_root}
+    COMMAND protobuf::protoc --cpp_out=${generated_root} -I api/proto=${CMAKE_CURRENT_SOURCE_DIR} ${proto}
+    DEPENDS ${proto}
+    COMMENT "protoc ${name}.proto"
+    VERBATIM)
+  add_library(quorate_${name}_proto STATIC ${output}.cc ${output}.h)
+  target_compile_options(quorate_${name}_proto PRIVATE -w)
+  if(QUORATE_SANITIZE)
+    target_compile_options(quorate_${name}_proto PRIVATE -fsanitize=${QUORATE_SANITIZE} -fno-omit-frame-pointer -O0)
+  endif()
+  target_link_libraries(quorate_${name}_proto PUBLIC quorate_etcd_proto)
+endfunction()
+quorate_proto(admin)

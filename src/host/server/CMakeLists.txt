@@ -23,9 +23,9 @@ quorate_library(server
     pool/vigil.cc
     ${SOURCES}/products/etcd/service/shard/disk_watch.cc ${SOURCES}/products/etcd/service/shard/gateway_host.cc ${SOURCES}/products/etcd/service/shard/groups.cc ${SOURCES}/products/etcd/service/shard/sharding.cc
     ${SOURCES}/products/consul/service/consul_checks.cc ${SOURCES}/products/consul/service/consul_client.cc ${SOURCES}/products/consul/service/consul_failover.cc ${SOURCES}/products/consul/service/consul_keyspace.cc
-    ${SOURCES}/products/consul/service/consul_links.cc ${SOURCES}/products/consul/service/consul_pool_calls.cc ${SOURCES}/products/consul/service/consul_presence.cc ${SOURCES}/products/consul/service/consul_servers.cc
+    ${SOURCES}/products/consul/service/consul_links.cc ${SOURCES}/products/consul/service/consul_presence.cc ${SOURCES}/products/consul/service/consul_servers.cc
     ${SOURCES}/products/consul/service/consul_uplink.cc ${SOURCES}/products/consul/service/consul_verdicts.cc
-    member_pages.cc ${SOURCES}/products/redis/service/redis_backend.cc ${SOURCES}/products/redis/service/redis_keyspace.cc ${SOURCES}/products/ethereum/service/ethereum_keyspace.cc
+    ${SOURCES}/products/redis/service/redis_backend.cc ${SOURCES}/products/redis/service/redis_keyspace.cc ${SOURCES}/products/ethereum/service/ethereum_keyspace.cc
     ${SOURCES}/products/redis/service/gossip_keyspace.cc
     ${SOURCES}/products/ethereum/service/chain_keyspace.cc ${SOURCES}/products/ethereum/service/chain_setup.cc ${SOURCES}/products/ethereum/service/front.cc
     ../process/logging.cc proof/outcomes.cc proof/pages.cc proof/settings.cc
@@ -35,7 +35,7 @@ quorate_library(server
           quorate_consul_api quorate_consul_checks quorate_dns quorate_xds quorate_redis_api quorate_ethereum_api
           quorate_http quorate_etcd_proto quorate_cluster quorate_joining quorate_pool_protocols quorate_relay quorate_eventual quorate_ledger
           quorate_shard
-          quorate_observatory quorate_subjects)
+          quorate_admin quorate_observatory quorate_subjects)
 quorate_seldom_runs(quorate_server_config)
 quorate_seldom_runs(quorate_server)
 quorate_test(server

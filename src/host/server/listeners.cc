@@ -26,16 +26,32 @@ Listeners::~Listeners() {
 void Listeners::show(SubjectPtr subject) {
   if (served_.observatory == nullptr) return;
   node::Lane& lane = served_.log != nullptr ? served_.log->lane() : served_.node.lanes().home();
-  dashboard_ =
-      std::make_unique<DashboardPages>(DashboardPages::Place{*served_.observatory, lane, served_.node_config,
-                                                             served_.config, served_.runs_pool},
-                                       std::move(subject));
+  admin_.open(*subject);
+  dashboard_ = std::make_unique<DashboardPages>(
+      DashboardPages::Place{*served_.observatory, lane, served_.node_config, served_.config,
+                            served_.runs_pool, [this] { return admin_.trouble(); }},
+      std::move(subject));
 }
 
-void Listeners::host_dashboard(http::Listener& listener, const net::Address& address) {
-  if (dashboard_ && served_.node_config.dashboard != "off" &&
-      std::ranges::count(served_.config.listen, address) != 0)
-    listener.host(DashboardPages::path, *dashboard_);
+// A port for metrics may lack the TLS of the clients' port, so it gets nothing that takes a login.
+void Listeners::host_guests(http::Listener& listener, const net::Address& address) {
+  const bool for_clients = std::ranges::count(served_.config.listen, address) != 0;
+  if (for_clients || std::ranges::count(served_.config.listen_metrics, address) != 0)
+    listener.host({[this](std::string_view path) { return pages_.claims(path); }, &pages_});
+  if (!for_clients) return;
+  listener.host({[this](std::string_view path) { return admin_.claims(path); }, &admin_});
+  if (dashboard_ && served_.node_config.dashboard != "off")
+    listener.host({&DashboardPages::claims, dashboard_.get()});
+}
+
+std::expected<void, std::string> Listeners::listen_for_metrics() {
+  http::Limits limits;
+  limits.descriptors = served_.descriptors;
+  limits.shutdown_grace = std::chrono::milliseconds(300);
+  for (const auto& address : served_.config.listen_metrics) {
+    if (auto opened = listen(address, pages_, "metrics", limits); !opened) return opened;
+  }
+  return {};
 }
 
 void Listeners::leave_door() {
@@ -91,7 +107,7 @@ std::expected<void, std::string> Listeners::listen(const net::Address& address, 
     auto& listener =
         *all_.emplace_back(std::make_unique<http::Listener>(served_.io, handler, limits, tls_of(address)));
     if (speaker) listener.speak(std::move(speaker));
-    host_dashboard(listener, address);
+    host_guests(listener, address);
     served_.door->attach(listener, config);
     return {};
   }
@@ -110,7 +126,7 @@ std::expected<void, std::string> Listeners::listen(const net::Address& address, 
     acceptor->listen(backlog, ignored);
   }
   if (speaker) listener->speak(std::move(speaker));
-  host_dashboard(*listener, address);
+  host_guests(*listener, address);
   listener->listen(std::move(*acceptor));
   const std::string where =
       http ? net::to_url(address) : net::to_string(address) + (address.tls ? " (TLS)" : "");
@@ -142,6 +158,7 @@ void Listeners::await_leader(std::function<void()> ready) {
 
 void Listeners::shutdown(std::function<void()> done) {
   ready_timer_.cancel();
+  admin_.stop();
   *alive_ = false;
   leave_door();
   remove_socket_files();

@@ -10,6 +10,8 @@
 
 #include <boost/asio/steady_timer.hpp>
 
+#include "admin/pages.h"
+#include "admin/service.h"
 #include "http/listener.h"
 #include "observatory/subjects.h"
 #include "server/service.h"
@@ -27,6 +29,12 @@ class Listeners {
   Listeners(const Listeners&) = delete;
   Listeners& operator=(const Listeners&) = delete;
 
+  // These two are on every client port. See admin/hooks.h for what a model may tell them, before show().
+  [[nodiscard]] quorate::admin::Service& admin() { return admin_; }
+  [[nodiscard]] quorate::admin::Pages& pages() { return pages_; }
+  [[nodiscard]] const quorate::admin::Service& admin() const { return admin_; }
+  [[nodiscard]] const quorate::admin::Pages& pages() const { return pages_; }
+
   void show(SubjectPtr subject);  // in the dashboard, at /ui of the clients' addresses; before listen()
   // The keyspace's certificate, if it has one; before any address that needs it. `alpn`: protocols to agree
   // on.
@@ -35,7 +43,8 @@ class Listeners {
   [[nodiscard]] std::expected<void, std::string> listen(const net::Address& address, http::Handler& handler,
                                                         const char* whom, const http::Limits& limits,
                                                         http::Speaker speaker = nullptr);
-  [[nodiscard]] tls::Context::Handshakes handshakes() const;  // of clients
+  [[nodiscard]] std::expected<void, std::string> listen_for_metrics();  // with pages(), on `listen_metrics`
+  [[nodiscard]] tls::Context::Handshakes handshakes() const;            // of clients
   // Calls once, when the log has a leader.
   void await_leader(std::function<void()> ready);
   void shutdown(std::function<void()> done);  // no new requests; `done` when the open ones have ended
@@ -43,10 +52,12 @@ class Listeners {
  private:
   void remove_socket_files();
   void leave_door();
-  void host_dashboard(http::Listener& listener, const net::Address& address);
+  void host_guests(http::Listener& listener, const net::Address& address);
   [[nodiscard]] tls::Context* tls_of(const net::Address& address) const;
 
   const Premises served_;
+  quorate::admin::Service admin_{served_};
+  quorate::admin::Pages pages_{admin_};
   boost::asio::steady_timer ready_timer_;
   std::shared_ptr<tls::Context> tls_;
   std::shared_ptr<tls::Context> metrics_tls_;

@@ -6,16 +6,15 @@
 
 #include <fmt/format.h>
 
+#include "admin/prometheus.h"
 #include "cluster/pool.h"
-#include "etcd/api/metrics.h"
-#include "etcd/api/process_metrics.h"
 #include "server/service.h"
 
 namespace quorate::server {
 namespace {
 
-using api::etcd::write_durations;
-using api::etcd::write_head;
+using admin::write_durations;
+using admin::write_head;
 
 // `label` is etcd's name for the peer.
 template <class Value>
@@ -55,8 +54,9 @@ void write_pool_metrics(std::string& out, const cluster::Pool& pool) {
 
 }  // namespace
 
-void write_node_metrics(std::string& out, const runtime::Node& node, const runtime::Keyspace& keyspace,
-                        const cluster::Pool* pool) {
+void write_node_metrics(std::string& out, const Premises& premises) {
+  const runtime::Node& node = premises.node;
+  const cluster::Pool* pool = premises.pool;
   using Peer = net::Peers::PeerStatus;
   const char* name = "etcd_disk_wal_fsync_duration_seconds";
   write_head(out, name, "histogram", "Time to write and flush a batch of the log.");
@@ -108,16 +108,20 @@ void write_node_metrics(std::string& out, const runtime::Node& node, const runti
 
   write_head(out, "quorate_keyspace_info", "gauge", "The keyspace this port serves.");
   fmt::format_to(std::back_inserter(out), "quorate_keyspace_info{{name=\"{}\",protocol=\"{}\"}} 1\n",
-                 keyspace.name(), keyspace.protocol_name());
+                 premises.config.name,
+                 premises.log != nullptr ? premises.log->protocol_name() : premises.config.protocol);
   if (pool != nullptr && pool->founded()) write_pool_metrics(out, *pool);
 }
 
 // The alerts and the dashboard know a member of any keyspace by these five.
-void write_member_metrics(std::string& out, const Served& served, std::uint64_t leader_changes) {
+void write_member_metrics(std::string& out, const Premises& premises, std::uint64_t leader_changes) {
+  write_node_metrics(out, premises);
+  admin::write_process_metrics(out);
+  if (premises.log == nullptr) return;
   const auto put = [&out](const char* name, const char* type, const char* help, std::uint64_t value) {
-    api::etcd::write_metric(out, name, type, help, static_cast<double>(value));
+    admin::write_metric(out, name, type, help, static_cast<double>(value));
   };
-  const auto status = served.keyspace.status();
+  const auto status = premises.log->status();
   put("etcd_server_has_leader", "gauge", "1 if a leader is known.", !status.leader.none());
   put("etcd_server_is_leader", "gauge", "1 if this member leads.", status.is_leader);
   put("quorate_rejoining", "gauge",
@@ -125,8 +129,6 @@ void write_member_metrics(std::string& out, const Served& served, std::uint64_t 
   put("etcd_server_leader_changes_seen_total", "counter", "Leader changes seen since the start.",
       leader_changes);
   put("etcd_server_proposals_pending", "gauge", "Operations without an outcome.", status.pending);
-  write_node_metrics(out, served.node, served.keyspace, served.pool);
-  api::etcd::write_process_metrics(out);
 }
 
 }  // namespace quorate::server

@@ -9,11 +9,9 @@
 
 namespace quorate::server {
 
-void write_node_metrics(std::string& out, const runtime::Node& node, const runtime::Keyspace& keyspace,
-                        const cluster::Pool* pool);
+void write_node_metrics(std::string& out, const Premises& premises);
 
 // For a model whose API has no metrics of etcd's: those of any member, of its node and of the process.
-struct Served;
-void write_member_metrics(std::string& out, const Served& served, std::uint64_t leader_changes);
+void write_member_metrics(std::string& out, const Premises& premises, std::uint64_t leader_changes);
 
 }  // namespace quorate::server

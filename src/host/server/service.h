@@ -12,7 +12,7 @@
 #include "config/config.h"
 #include "runtime/node.h"
 
-namespace quorate::api::etcd {
+namespace quorate::admin {
 class PoolAdmin;
 }
 
@@ -63,6 +63,7 @@ struct Premises {
   std::function<bool()> managed = [] { return false; };
   Observatory* observatory = nullptr;
   bool runs_pool = false;
+  quorate::admin::PoolAdmin* admin = nullptr;
 };
 
 // What a service is made for. All that it refers to outlives it.
@@ -74,17 +75,17 @@ struct Served {
   std::uint64_t answer_bytes = 0;                   // that may wait for clients to read them
   std::uint64_t descriptors = 0;                    // in use by the process, when clients are turned away
   std::chrono::steady_clock::duration opened_in{};  // the node, with its log and states
-  Door* door = nullptr;                   // it binds the ports of a seat, and brings relayed clients
-  api::etcd::PoolAdmin* admin = nullptr;  // null: its clients do not run the pool
-  cluster::Pool* pool = nullptr;          // null: this node can be in none
+  Door* door = nullptr;                        // it binds the ports of a seat, and brings relayed clients
+  quorate::admin::PoolAdmin* admin = nullptr;  // null: its clients do not run the pool
+  cluster::Pool* pool = nullptr;               // null: this node can be in none
   std::function<bool()> managed = [] { return false; };  // a pool chooses its members
   Observatory* observatory = nullptr;                    // of the dashboard
 
   // The keyspace's reactor. The service runs there, and may only look at the node (node/lane.h).
   [[nodiscard]] boost::asio::io_context& io() const { return runtime::Node::context_of(keyspace); }
   [[nodiscard]] Premises premises() const {
-    return {node, node_config, config, io(),    answer_bytes, descriptors,
-            door, &keyspace,   pool,   managed, observatory,  admin != nullptr};
+    return {node,      node_config, config,  io(),        answer_bytes,     descriptors, door,
+            &keyspace, pool,        managed, observatory, admin != nullptr, admin};
   }
 };
 

@@ -6,30 +6,28 @@
 
 #include <spdlog/spdlog.h>
 
-#include "etcd/api/pages.h"
+#include "http/text.h"
 #include "registry/witnessed.h"
 #include "server/far/place_text.h"
 #include "server/listeners.h"
-#include "server/member_pages.h"
 
 namespace quorate::server {
 namespace {
 
 class WitnessService final : public Service {
  public:
-  explicit WitnessService(const Served& served)
-      : served_(served), pages_(served_, [](std::string& /*out*/) {}), listeners_(served) {}
+  explicit WitnessService(const Served& served) : served_(served), listeners_(served) {}
 
   std::expected<void, std::string> listen() override {
-    auto opened = listeners_.open_tls({"http/1.1"});
+    auto opened = listeners_.open_tls(http::http_protocols);
     http::Limits limits;
     limits.descriptors = served_.descriptors;
     limits.shutdown_grace = 300ms;
     for (const auto& address : served_.config.listen) {
-      if (opened) opened = listeners_.listen(address, pages_, "a witness's pages", limits);
+      if (opened) opened = listeners_.listen(address, listeners_.pages(), "a witness's pages", limits);
     }
     if (!opened) return opened;
-    opened = pages_.listen(listeners_);
+    opened = listeners_.listen_for_metrics();
     if (opened || !served_.config.zookeeper.metrics_may_fail) return opened;
     spdlog::warn("{}; it goes on without", opened.error());
     return {};
@@ -44,7 +42,6 @@ class WitnessService final : public Service {
 
  private:
   const Served served_;
-  MemberPages pages_;
   Listeners listeners_;
 };
 
@@ -100,10 +97,10 @@ std::unique_ptr<Service> serve_witness(const Served& served) {
 bool serve_place_page(runtime::Keyspace& keyspace, http::Exchange& exchange) {
   if (exchange.path() != "/place") return false;
   const replica::Chart chart = keyspace.replica().chart(keyspace.lane().io().env().now);
-  if (api::etcd::query_value(exchange.query(), "format") == "json") {
-    api::etcd::answer_text(exchange, 200, "application/json", place_json(chart));
+  if (http::query_value(exchange.query(), "format") == "json") {
+    http::answer_text(exchange, 200, "application/json", place_json(chart));
   } else {
-    api::etcd::answer_text(exchange, 200, "text/plain; charset=utf-8", place_text(chart));
+    http::answer_text(exchange, 200, "text/plain; charset=utf-8", place_text(chart));
   }
   return true;
 }

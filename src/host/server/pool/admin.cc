@@ -23,7 +23,7 @@ namespace {
 
 using Request = quoratepb::PoolChangeRequest;
 
-api::etcd::Status status_of(const cluster::Refusal& refusal) {
+http::Status status_of(const cluster::Refusal& refusal) {
   return {refusal.final ? http::Code::failed_precondition : http::Code::deadline_exceeded, refusal.words};
 }
 

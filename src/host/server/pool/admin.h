@@ -3,13 +3,13 @@
 
 #include <boost/asio/io_context.hpp>
 
+#include "admin/pool_admin.h"
 #include "cluster/pool.h"
 #include "config/config.h"
-#include "etcd/api/pool_admin.h"
 
 namespace quorate::server {
 
-class Admin final : public api::etcd::PoolAdmin {
+class Admin final : public admin::PoolAdmin {
  public:
   Admin(boost::asio::io_context& io, cluster::Pool& pool, const Config& config)
       : io_(io), pool_(pool), config_(config) {}

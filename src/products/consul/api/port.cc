@@ -95,6 +95,7 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
   }
 
   void deliver(const Reply& reply) { send(reply); }
+  [[nodiscard]] bool allows_stale() const { return stale_; }
 
   // A wait is over. A node that has lost the others must not say that nothing has changed.
   void deadline() override {
@@ -384,6 +385,14 @@ void Port::answer_woken_soon() {
     }
     if (!woken_.empty()) answer_woken_soon();
   });
+}
+
+void Port::end_waiting_reads() {
+  const std::size_t first = woken_.size();
+  views_->wake_all();
+  for (std::size_t at = first; at < woken_.size(); ++at) {
+    if (!woken_[at].first->allows_stale()) woken_[at].second = failure_reply(replica::Failure::no_leader);
+  }
 }
 
 void Port::stop() {

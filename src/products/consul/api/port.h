@@ -27,6 +27,9 @@ class Port final : public http::Handler {
 
   void handle(http::Exchange& exchange) override;
   void stop();  // blocking reads are answered, now and from now on
+  // This node has lost the others, so it would not hear of a change. Blocking reads fail, unless they allow
+  // stale answers.
+  void end_waiting_reads();
   [[nodiscard]] const Agent& agent() const { return agent_; }
 
   struct Counts {

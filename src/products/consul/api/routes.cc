@@ -97,7 +97,10 @@ bool allows(const Route& route, std::string_view method) {
 }  // namespace
 
 bool Agent::has_expired(const std::string& secret) const {
-  const model::Directory& directory = state().directory();
+  return consul::has_expired(state().directory(), secret);
+}
+
+bool has_expired(const model::Directory& directory, const std::string& secret) {
   const std::string* accessor = model::find(directory.secrets, secret);
   const Duration expires = accessor != nullptr ? directory.tokens.at(*accessor).expires : 0s;
   return expires != 0s && expires < wall_time();

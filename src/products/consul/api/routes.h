@@ -37,4 +37,6 @@ struct Route {
 // Sets the request's subject. May fail().
 [[nodiscard]] Plan plan_for(const Agent& agent, Request& request);
 
+[[nodiscard]] bool has_expired(const model::Directory& directory, const std::string& secret);  // of a token
+
 }  // namespace quorate::api::consul

@@ -5,23 +5,20 @@
 #include <boost/asio/post.hpp>
 #include <spdlog/spdlog.h>
 
+#include "admin/prometheus.h"
 #include "consul/api/definitions.h"
 #include "consul/api/port.h"
 #include "consul/service/consul_checks.h"
 #include "consul/service/consul_config.h"
 #include "consul/service/consul_links.h"
-#include "consul/service/consul_pool_calls.h"
 #include "consul/service/consul_presence.h"
 #include "consul/service/consul_servers.h"
 #include "consul/service/consul_verdicts.h"
 #include "consul/xds/ads.h"
-#include "etcd/api/metrics.h"
+#include "http/grpc.h"
 #include "replica/state_inspection.h"
-#include "server/far/far_keyspace.h"
 #include "server/listeners.h"
-#include "server/metrics.h"
 #include "server/pool/door.h"
-#include "server/proof/pages.h"
 #include "storage/backup.h"
 
 namespace quorate::server {
@@ -77,39 +74,6 @@ http::Limits consul_limits(const Served& served) {
   return limits;
 }
 
-// What `listen_metrics` serves.
-class ConsulPages final : public http::Handler {
- public:
-  ConsulPages(const Backend& backend, runtime::Keyspace& keyspace, http::Access::Rules rules)
-      : backend_(backend), keyspace_(keyspace), access_(std::move(rules)) {}
-
-  void handle(http::Exchange& exchange) override {
-    const bool health = exchange.path() == "/health";
-    if (access_.answered(exchange, health ? http::Stake::nothing : http::Stake::answer)) return;
-    if (serve_log_page(keyspace_, exchange) || serve_place_page(keyspace_, exchange)) return;
-    int status = 200;
-    std::string text;
-    if (health) {
-      status = backend_.leaderless_since() ? 503 : 200;
-      text = status == 200 ? "ok\n" : "no leader\n";
-    } else if (exchange.path() == "/metrics") {
-      backend_.write_metrics(text);
-    } else {
-      status = 404;
-      text = "this port has /metrics, /health and /log/\n";
-    }
-    const http::Field type{"content-type", "text/plain; version=0.0.4; charset=utf-8", true};
-    exchange.respond(status, {&type, 1});
-    exchange.write(http::Piece(Bytes::adopt(std::move(text))));
-    exchange.finish();
-  }
-
- private:
-  const Backend& backend_;
-  runtime::Keyspace& keyspace_;
-  http::Access access_;
-};
-
 class ConsulKeyspace final : public Service, private Backend, private OwnEntry, private http::Handler {
  public:
   explicit ConsulKeyspace(const Served& served)
@@ -122,15 +86,17 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
               [this](std::string_view token) { return port_.agent().settings.caller(token); }}),
         port_(io_, *this, port_settings(served, join_.node), access_rules(served), served.answer_bytes,
               *this),
-        pool_calls_(make_consul_pool_calls(served.admin, port_.agent())),
-        pages_(*this, served.keyspace, access_rules(served)),
         presence_(io_, *this, served.config, join_),
         verdicts_(served.keyspace, model()),
-        listeners_(served) {}
-  ~ConsulKeyspace() override {
-    served_.keyspace.on_leader_changed(nullptr);
-    stop_agent();
+        listeners_(served) {
+    admin::Hooks& hooks = listeners_.admin().hooks;
+    hooks.metrics = [this](std::string& out) { write_own_metrics(out); };
+    hooks.cut_off = [this] { port_.end_waiting_reads(); };
+    hooks.refusals.no_right = {http::Code::permission_denied,
+                               "this takes a management token: --user root:SECRET"};
+    hooks.refusals.no_login = hooks.refusals.wrong_login = hooks.refusals.no_right;
   }
+  ~ConsulKeyspace() override { stop_agent(); }
 
   std::expected<void, std::string> listen() override {
     auto opened = open_agent();
@@ -141,19 +107,12 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
     for (const auto& address : served_.config.listen) {
       if (opened = listeners_.listen(address, port_, "Consul's clients", limits); !opened) return opened;
     }
-    for (const auto& address : served_.config.listen_metrics) {
-      if (opened = listeners_.listen(address, pages_, "metrics", limits); !opened) return opened;
-    }
+    if (opened = listeners_.listen_for_metrics(); !opened) return opened;
     if (served_.door != nullptr) served_.door->offer_links(&links_->listener());
     return {};
   }
 
   void start(std::function<void()> ready) override {
-    note_leader();
-    served_.keyspace.on_leader_changed([this] {
-      ++leader_changes_;
-      note_leader();
-    });
     watch_ =
         model().watch({}, [this, mine = models::consul::lower(join_.node.name) + '\0'](const auto& changed) {
           using models::consul::Topic;
@@ -214,8 +173,11 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
   }
 
   void handle(http::Exchange& exchange) override {
-    if (exchange.path() == "/place") return pages_.handle(exchange);
-    exchange.path().starts_with("/envoy.") ? ads_.handle(exchange) : pool_calls_->handle(exchange);
+    if (exchange.path() == "/place") return listeners_.pages().handle(exchange);
+    if (exchange.path().starts_with("/envoy.")) return ads_.handle(exchange);
+    if (exchange.version() != http::Version::http2) return exchange.respond(415, {}, true);
+    http::grpc::refuse(exchange,
+                       {http::Code::unimplemented, "this port has Consul's API and xDS, and no such call"});
   }
 
   const models::consul::Host* own_host() override { return model().catalog().host(join_.node.name); }
@@ -225,14 +187,6 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
   Duration join_ttl() const override {
     return served_.keyspace.byzantine() ? std::max<Duration>(15s, 10 * served_.config.election_timeout)
                                         : Duration();
-  }
-
-  void note_leader() {
-    if (!served_.keyspace.leader().none()) {
-      leaderless_since_.reset();
-    } else if (!leaderless_since_) {
-      leaderless_since_ = std::chrono::steady_clock::now();
-    }
   }
 
   void propose(Bytes command, replica::Done done) override {
@@ -245,7 +199,7 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
     return static_cast<models::consul::ConsulModel&>(served_.keyspace.model());
   }
   std::optional<std::chrono::steady_clock::time_point> leaderless_since() const override {
-    return leaderless_since_;
+    return listeners_.admin().leader().leaderless_since();
   }
   bool caught_up() const override {
     const auto& state = port_.agent().catalog();
@@ -266,9 +220,10 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
     server::change_server(served_, change, std::move(done));
   }
 
-  void write_metrics(std::string& out) const override {
+  void write_metrics(std::string& out) const override { listeners_.pages().write_metrics(out); }
+  void write_own_metrics(std::string& out) const {
     const auto put = [&out](const char* name, const char* type, const char* help, std::uint64_t value) {
-      api::etcd::write_metric(out, name, type, help, static_cast<double>(value));
+      admin::write_metric(out, name, type, help, static_cast<double>(value));
     };
     const auto& state = port_.agent().state();
     const auto counts = port_.counts();
@@ -286,7 +241,6 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
     put("quorate_consul_blocking_queries", "gauge", "Reads that wait for a change.", counts.blocked);
     put("quorate_consul_dns_queries_total", "counter", "DNS queries.", dns_ ? dns_->queries() : 0);
     put("quorate_consul_xds_streams", "gauge", "Open streams of xDS.", ads_.streams());
-    write_member_metrics(out, served_, leader_changes_);
   }
 
   const Served served_;
@@ -295,17 +249,13 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
   const models::consul::Join join_;
   api::xds::Ads ads_;
   api::consul::Port port_;
-  std::unique_ptr<http::Handler> pool_calls_;
-  ConsulPages pages_;
   std::optional<ConsulChecks> checks_;
   std::optional<api::dns::Server> dns_;
   std::optional<ConsulLinks> links_;
   ConsulPresence presence_;
   ConsulVerdicts verdicts_;
   models::consul::Watches::Handle watch_;  // while the agent runs
-  std::optional<std::chrono::steady_clock::time_point> leaderless_since_;
-  std::uint64_t leader_changes_ = 0;
-  bool was_current_ = false;  // once since the start
+  bool was_current_ = false;               // once since the start
   Listeners listeners_;
 };
 

@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <xxhash.h>
-
+#include "admin/members.h"
 #include "consul/api/text.h"
 #include "core/codec.h"
 
@@ -20,15 +19,6 @@ net::Address place_of(const Served& served, const Member& member) {
 
 std::string server_id(const Served& served, const Member& member) {
   return api::consul::uuid_of(served.node.cluster().value, served.node.node_of(member.id).value);
-}
-
-// Every member finds the same, as it must where several have to be asked for a change.
-NodeId id_for(const Served& served, const std::string& url, const Membership& membership) {
-  const auto known = served.node.known_at({url}, served.keyspace);
-  NodeId id = known.empty() ? NodeId() : known.front();
-  while (id.none() || membership.find(id) != nullptr || served.keyspace.once_removed(id))
-    id = NodeId(XXH3_64bits_withSeed(url.data(), url.size(), id.value) >> 1U);
-  return id;
 }
 
 std::expected<std::vector<Member>, std::string> changed_members(const Served& served, const Membership& now,
@@ -51,25 +41,9 @@ std::expected<std::vector<Member>, std::string> changed_members(const Served& se
     return std::unexpected("this node has no port for peers; give it node.listen first");
   } else {
     if (!change.address.contains("://")) address->tls = served.node_config.peer_tls.has_value();
-    const std::string url = net::to_url(*address);
-    members.push_back({id_for(served, url, now), role, codec::encode(NodeInfo{{}, {url}, {}})});
-    std::ranges::sort(members, {}, &Member::id);
+    members.push_back(admin::new_member(served.premises(), {net::to_url(*address)}, role));
   }
-  if (std::ranges::count(members, Role::voter, &Member::role) == 0)
-    return std::unexpected("no voter would be left");
   return members;
-}
-
-const char* words_for(replica::Failure failure) {
-  switch (failure) {
-    case replica::Failure::change_pending: return "another change of the servers is under way";
-    case replica::Failure::not_ready: return "that server lacks too much of the log to vote; try again";
-    case replica::Failure::unhealthy:
-      return "too few voters would answer after this change; add a server with voter=false first";
-    case replica::Failure::unseconded: return "members may lie, so ask more of them for the same change";
-    case replica::Failure::invalid: return "the keyspace's protocol can not make this change";
-    default: return "No cluster leader answered in time; the change may still take effect";
-  }
 }
 
 }  // namespace
@@ -101,11 +75,8 @@ void change_server(const Served& served, const api::consul::ServerChange& change
   const Membership now = served.keyspace.status().membership;
   auto members = changed_members(served, now, change);
   if (!members) return done(std::unexpected(members.error()));
-  if (*members == now.members) return done({});
-  served.keyspace.reconfigure(now.members, std::move(*members),
-                              [done = std::move(done)](const replica::Outcome<Bytes>& outcome) {
-                                outcome ? done({}) : done(std::unexpected(words_for(outcome.error())));
-                              });
+  admin::change_members(served.premises(), now.members, *std::move(members),
+                        "add a server with voter=false first", std::move(done));
 }
 
 }  // namespace quorate::server

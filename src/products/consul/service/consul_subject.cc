@@ -1,6 +1,7 @@
 // Consul's services, nodes and keys, as a token permits.
 #include <fmt/ranges.h>
 
+#include "consul/api/routes.h"
 #include "consul/model/store.h"
 #include "consul/service/consul_config.h"
 #include "observatory/log_subject.h"
@@ -85,6 +86,19 @@ class ConsulSubject final : public LogSubject<consul::ConsulModel> {
                                                                : Rank::stranger;
     }
     done(std::move(viewer));
+  }
+
+  // Whoever may add a node or take a backup gets every token, so that takes the right to write tokens.
+  dashboard::Authority authority(const dashboard::Login& /*login*/,
+                                 const dashboard::Viewer& viewer) override {
+    const auto caller = caller_of(viewer);
+    const bool manages = rights_of(viewer)->writes(consul::Resource::acl) &&
+                         !(caller && api::consul::has_expired(model().directory(), caller->secret));
+    return manages ? dashboard::Authority::full : dashboard::Authority::none;
+  }
+  bool open_to_anybody() override {
+    const auto rights = rights_of({});
+    return rights->reads(consul::Resource::key, "") || rights->writes(consul::Resource::service, "");
   }
 
   bool may_see(const dashboard::Viewer& viewer, std::string_view key) override {

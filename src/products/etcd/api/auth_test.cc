@@ -10,9 +10,7 @@
 
 #include "api/proto/election.pb.h"
 #include "api/proto/health.pb.h"
-#include "api/proto/keyspaces.pb.h"
 #include "api/proto/lock.pb.h"
-#include "api/proto/pool.pb.h"
 #include "api/proto/signed.pb.h"
 #include "etcd/api/testing/api_server.h"
 #include "etcd/model/signed_batch.h"
@@ -343,11 +341,7 @@ std::map<std::string, Asked> everything() {
       with(election_pb::ResignRequest(), [](auto& r) { r.mutable_leader()->set_key("secret"); }));
   ask(election + "Leader", named(election_pb::LeaderRequest()));
   ask(election + "Observe", named(election_pb::LeaderRequest()));
-  ask("quoratepb.Keyspaces/List", quoratepb::KeyspaceListRequest(), Asked::user);
-  ask("quoratepb.Keyspaces/SetProtocol", quoratepb::SetProtocolRequest());
   ask("quoratepb.Log/Put", secret(pb::PutRequest()));
-  ask("quoratepb.Pool/Survey", quoratepb::PoolSurveyRequest());
-  ask("quoratepb.Pool/Change", quoratepb::PoolChangeRequest());
   ask("quoratepb.Signed/Identify", quoratepb::IdentifyRequest(), Asked::user);
   ask("quoratepb.Signed/SnapshotPart", quoratepb::SnapshotPartRequest());
   ask("quoratepb.Signed/Submit", with(quoratepb::SubmitRequest(), [](auto& r) {

@@ -20,7 +20,6 @@ class Exchange;
 
 namespace quorate::api::etcd {
 
-class PoolAdmin;
 class Shards;
 
 class Backend {
@@ -83,27 +82,12 @@ class Backend {
   [[nodiscard]] virtual bool has_room(std::uint64_t bytes) const {
     return quota() == 0 || const_cast<Backend&>(*this).statistics().bytes + bytes < quota();
   }
-  // What the node carries, this keyspace and others.
-  struct Carried {
-    std::string name;
-    replica::Generation generation;
-    NodeId leader;
-    Index applied;
-  };
-  [[nodiscard]] virtual std::vector<Carried> keyspaces() const { return {}; }
-  [[nodiscard]] virtual std::vector<std::string> protocols() const { return {}; }
-  // Refused in words.
-  using ProtocolSet = std::move_only_function<void(const std::expected<void, std::string>&)>;
-  virtual void set_protocol(const std::string& keyspace, const std::string& /*protocol*/, ProtocolSet done) {
-    done(std::unexpected("there is no keyspace '" + keyspace + "'"));
-  }
   // Whether every member would follow a log with such an ability of the model; else who would not.
   [[nodiscard]] virtual std::expected<void, std::string> all_able(const std::string& /*ability*/) const {
     return {};
   }
   // What the node has used that release 0.1 does not know, in words; empty if there is nothing.
   [[nodiscard]] virtual std::string unknown_to_release_0_1() const { return {}; }
-  [[nodiscard]] virtual PoolAdmin* pool() { return nullptr; }   // null: its clients do not run one
   [[nodiscard]] virtual bool managed() const { return false; }  // a pool chooses its members
   [[nodiscard]] virtual std::string unknown_to_release_0_2() const { return {}; }
   // Further metrics of the node in Prometheus' text form, for /metrics.

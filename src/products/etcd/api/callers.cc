@@ -1,7 +1,6 @@
 #include "etcd/api/callers.h"
 
 #include "etcd/api/metadata.h"
-#include "etcd/api/needs.h"
 #include "http/grpc.h"
 
 namespace quorate::api::etcd {
@@ -26,9 +25,8 @@ std::expected<Callers::Caller, Status> Callers::of(const http::Call& call) {
   return Caller{};
 }
 
-Status Callers::admit(const http::Call& call) {
+Status Callers::admit(const http::Call& call, Needs needs) {
   if (!users().enabled()) return {};
-  const auto needs = static_cast<Needs>(call.method().access);
   if (needs == Needs::nothing) return {};
   const auto who = of(call);
   if (!who) return who.error();

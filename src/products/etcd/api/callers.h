@@ -9,6 +9,7 @@
 
 #include "etcd/api/backend.h"
 #include "etcd/api/errors.h"
+#include "etcd/api/needs.h"
 #include "etcd/api/password.h"
 #include "etcd/api/tokens.h"
 #include "etcd/model/permits.h"
@@ -46,7 +47,10 @@ class Callers final : private models::etcd::UsersObserver {
   [[nodiscard]] Caller standing(const std::string& user) const { return {user, users().revision()}; }
 
   // Whether callers of its method are what they need to be.
-  [[nodiscard]] Status admit(const http::Call& call);
+  [[nodiscard]] Status admit(const http::Call& call) {
+    return admit(call, static_cast<Needs>(call.method().access));
+  }
+  [[nodiscard]] Status admit(const http::Call& call, Needs needs);
   // The token may be one that this member has not heard of yet: it is known once all is applied that is
   // committed now.
   [[nodiscard]] bool awaits(const http::Call& call);

@@ -147,8 +147,6 @@ class Core {
     std::uint64_t leader_changes = 0;
     std::uint64_t reads_failed = 0;
     std::uint64_t reads_timed_out = 0;
-    std::uint64_t healthy = 0;  // answers of /health
-    std::uint64_t unhealthy = 0;
     std::size_t defragmenting = 0;  // now
     Durations defragmentations;
   };

@@ -10,7 +10,6 @@
 #include "etcd/api/concurrency.h"
 #include "etcd/api/gateway.h"
 #include "etcd/api/health.h"
-#include "etcd/api/keyspaces.h"
 #include "etcd/api/kv.h"
 #include "etcd/api/learner.h"
 #include "etcd/api/lease.h"
@@ -70,7 +69,6 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
         lease_(core),
         cluster_(core),
         maintenance_(core),
-        keyspaces_(core),
         concurrency_(core),
         auth_(core),
         signed_(core),
@@ -174,7 +172,6 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
     lease_.add_to(router);
     cluster_.add_to(router);
     maintenance_.add_to(router);
-    keyspaces_.add_to(router);
     concurrency_.add_to(router);
     auth_.add_to(router);
     signed_.add_to(router);
@@ -244,7 +241,6 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
   LeaseService lease_;
   ClusterService cluster_;
   MaintenanceService maintenance_;
-  KeyspacesService keyspaces_;
   ConcurrencyService concurrency_;
   AuthService auth_;
   SignedService signed_;
@@ -274,6 +270,12 @@ void EtcdApi::sign_tokens(std::shared_ptr<const Jwt> jwt) {
 }
 std::vector<std::string> EtcdApi::methods() const { return dispatcher_->methods(); }
 std::vector<std::pair<std::string, std::string>> EtcdApi::routes() const { return dispatcher_->routes(); }
+void EtcdApi::admit(const http::CallPtr& call, bool needs_root, std::function<void(http::Status)> done) {
+  auto judge = [&callers = dispatcher_->core.callers, call, needs_root, done = std::move(done)] {
+    if (call->open()) done(callers.admit(*call, needs_root ? Needs::root : Needs::user));
+  };
+  dispatcher_->awaits(*call) ? dispatcher_->await(call, std::move(judge)) : judge();
+}
 void EtcdApi::stop() { dispatcher_->stop(); }
 void EtcdApi::raise_no_space() { dispatcher_->core.raise_no_space(); }
 void EtcdApi::leader_changed() { dispatcher_->leader_changed(); }

@@ -31,6 +31,8 @@ class EtcdApi {
   [[nodiscard]] std::vector<std::pair<std::string, std::string>> routes() const;
   // Before clients are served: their tokens are signed from then on.
   void sign_tokens(std::shared_ptr<const Jwt> jwt);
+  // Judges a call that another handler of the port serves, by its token or its client's certificate.
+  void admit(const http::CallPtr& call, bool needs_root, std::function<void(http::Status)> done);
   // Ends the streams that never end by themselves (watches, keep-alives) and takes no new calls.
   void stop();
   // To be told of leader changes, for the metric and for who watches health; the API asks the backend for the

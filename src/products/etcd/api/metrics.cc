@@ -5,10 +5,12 @@
 
 #include <fmt/format.h>
 
+#include "admin/prometheus.h"
 #include "etcd/api/maintenance.h"
-#include "etcd/api/process_metrics.h"
 
 namespace quorate::api::etcd {
+
+using admin::write_durations, admin::write_head, admin::write_metric;
 
 namespace {
 
@@ -109,30 +111,6 @@ void CallMetrics::write(std::string& out, const Router& router) const {
   });
 }
 
-void write_head(std::string& out, std::string_view name, std::string_view type, std::string_view help) {
-  fmt::format_to(std::back_inserter(out), "# HELP {} {}\n# TYPE {} {}\n", name, help, name, type);
-}
-
-void write_metric(std::string& out, std::string_view name, std::string_view type, std::string_view help,
-                  double value) {
-  write_head(out, name, type, help);
-  fmt::format_to(std::back_inserter(out), "{} {}\n", name, value);
-}
-
-void write_durations(std::string& out, std::string_view name, const std::string& label,
-                     const Durations& times) {
-  const auto to = std::back_inserter(out);
-  const std::string before = label.empty() ? "" : label + ",", alone = label.empty() ? "" : "{" + label + "}";
-  std::uint64_t total = 0;
-  for (std::size_t i = 0; i < times.counts.size(); ++i) {
-    total += times.counts[i];
-    if (i < Durations::bounds.size())
-      fmt::format_to(to, "{}_bucket{{{}le=\"{}\"}} {}\n", name, before, Durations::bounds[i], total);
-  }
-  fmt::format_to(to, "{0}_bucket{{{1}le=\"+Inf\"}} {2}\n{0}_sum{3} {4}\n{0}_count{3} {2}\n", name, before,
-                 total, alone, times.sum);
-}
-
 namespace {
 
 // The names are etcd's, and so are the types, though a number of applied entries is no gauge.
@@ -177,8 +155,6 @@ class ServerMetrics {
           std::string_view(cluster_version).substr(0, 3));
     label("etcd_server_id", "Always 1. The label holds the member ID in hexadecimal.", "server_id",
           fmt::format("{:x}", status_.self.value));
-    counter("etcd_server_health_success", "Successful /health checks.", counters_.healthy);
-    counter("etcd_server_health_failures", "Failed /health checks.", counters_.unhealthy);
   }
 
   void proposals() {
@@ -256,7 +232,7 @@ class ServerMetrics {
 
 void write_server_metrics(std::string& out, Core& core) {
   ServerMetrics(out, core).write();
-  write_process_metrics(out);
+  admin::write_process_metrics(out);
   core.backend().write_metrics(out);
 }
 

@@ -9,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "core/durations.h"
 #include "etcd/api/core.h"
 #include "etcd/api/router.h"
 
@@ -49,15 +48,6 @@ class CallMetrics {
       methods_;  // null until one is called: a node has thousands of these
   std::vector<PerVersion> versions_;
 };
-
-// HELP and TYPE of a metric.
-void write_head(std::string& out, std::string_view name, std::string_view type, std::string_view help);
-// One metric of one value, with its head.
-void write_metric(std::string& out, std::string_view name, std::string_view type, std::string_view help,
-                  double value);
-// The samples of a histogram; `label` is one, or empty.
-void write_durations(std::string& out, std::string_view name, const std::string& label,
-                     const Durations& times);
 
 // State of the node and the store: etcd_server_*, etcd_mvcc_*, etcd_debugging_*, process_*.
 void write_server_metrics(std::string& out, Core& core);

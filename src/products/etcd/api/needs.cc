@@ -26,7 +26,6 @@ constexpr Rule rules[] = {
     {"/etcdserverpb.Auth/RoleGet", Needs::user},  // of one's own
     {"/v3lockpb.Lock/", Needs::user},
     {"/v3electionpb.Election/", Needs::user},
-    {"/quoratepb.Keyspaces/List", Needs::user},
     {"/quoratepb.Log/Put", Needs::user},
     {"/quoratepb.Shards/Hold", Needs::user},
     {"/quoratepb.Shards/Conclude", Needs::user},

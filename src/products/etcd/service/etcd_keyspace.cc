@@ -5,6 +5,7 @@
 #include <spdlog/spdlog.h>
 
 #include "config/client_limits.h"
+#include "etcd/model/downgrade.h"
 #include "etcd/model/extension.h"
 #include "http/transport.h"
 #include "registry/registry.h"
@@ -65,8 +66,6 @@ EtcdKeyspace::EtcdKeyspace(const Served& served)
       keyspace_(served.keyspace),
       node_config_(served.node_config),
       config_(served.config),
-      admin_(served.admin),
-      pool_(served.pool),
       managed_(served.managed),
       limits_(limits_of(config_, served.answer_bytes, served.descriptors)),
       sharding_(Sharding::create(served)),
@@ -80,12 +79,24 @@ EtcdKeyspace::EtcdKeyspace(const Served& served)
       api_(std::make_unique<api::etcd::EtcdApi>(served.io(), static_cast<api::etcd::Backend&>(*this),
                                                 api_settings(config_, served.answer_bytes))),
       listeners_(served) {
+  tell_admin_service();
   listeners_.show(etcd_subject(served, *sharding_));
+}
+
+void EtcdKeyspace::tell_admin_service() {
+  namespace fault = api::etcd::fault;
+  admin::Hooks& hooks = listeners_.admin().hooks;
+  hooks.leader_changed = [this] { api_->leader_changed(); };
+  hooks.refuses_change = std::bind_front(&EtcdKeyspace::why_no_change, this);
+  hooks.refusals = {fault::user_empty, fault::authentication_failed, fault::permission_denied};
+  hooks.etcd_login = [this](const http::CallPtr& call, admin::Needs needs,
+                            std::function<void(http::Status)> done) {
+    api_->admit(call, needs != admin::Needs::viewer, std::move(done));
+  };
 }
 
 EtcdKeyspace::~EtcdKeyspace() {
   sharding_->stop();
-  keyspace_.on_leader_changed(nullptr);
   keyspace_.on_tend(nullptr);
 }
 
@@ -122,7 +133,6 @@ std::expected<void, std::string> EtcdKeyspace::listen() {
 }
 
 void EtcdKeyspace::start(std::function<void()> ready) {
-  keyspace_.on_leader_changed([this] { api_->leader_changed(); });
   // The disk also fills while this node's clients are idle, by the writes that other members take.
   keyspace_.on_tend([this] {
     if (node_.low_on_space()) api_->raise_no_space();
@@ -157,14 +167,6 @@ std::uint64_t EtcdKeyspace::most_state_bytes() const {
   return std::min<std::uint64_t>(node_.free_bytes(), INT64_MAX - bytes) + bytes;
 }
 
-std::vector<api::etcd::Backend::Carried> EtcdKeyspace::keyspaces() const {
-  std::vector<Carried> all;
-  for (const auto* keyspace :
-       keyspace_.seated() ? std::vector<const runtime::Keyspace*>{&keyspace_} : node_.keyspaces())
-    all.push_back({keyspace->name(), keyspace->generation(), keyspace->leader(), keyspace->status().applied});
-  return all;
-}
-
 std::string EtcdKeyspace::unknown_to_release_0_1() const {
   if (!node_config_.observers.empty()) return "observers";
   if (node_.seating() != nullptr) return "a pool";
@@ -181,23 +183,22 @@ std::string EtcdKeyspace::unknown_to_release_0_1() const {
   return {};
 }
 
-void EtcdKeyspace::set_protocol(const std::string& keyspace, const std::string& protocol, ProtocolSet done) {
-  auto* chosen = keyspace == config_.name ? &keyspace_
-                 : keyspace_.seated()     ? nullptr
-                                          : node_.keyspace(keyspace);
-  if (chosen == nullptr) return done(std::unexpected("there is no keyspace '" + keyspace + "'"));
-  auto* extension = chosen->model_name() == "etcd"
+std::string EtcdKeyspace::why_no_change(const std::string& keyspace, const std::string& protocol) {
+  if (!models::etcd::downgrade_target(model().published()).empty()) {
+    return "quorate: a downgrade is enabled, and release 0.1 could not follow this; "
+           "'quorate downgrade cancel' ends the downgrade";
+  }
+  auto* chosen = keyspace == config_.name ? &keyspace_ : node_.keyspace(keyspace);
+  auto* extension = chosen != nullptr && chosen->model_name() == config_.model
                         ? static_cast<models::etcd::EtcdModel&>(chosen->model()).extension()
                         : nullptr;
   if (extension != nullptr && !extension->untouched() && chosen->may_lie_under(protocol))
-    return done(std::unexpected("shards trust their nodes, so their keyspace can not run " + protocol));
-  node_.change_protocol(
-      *chosen, protocol,
-      [done = std::move(done)](const std::expected<replica::Generation, std::string>& now) mutable {
-        now ? done({}) : done(std::unexpected(now.error()));
-      });
+    return "shards trust their nodes, so their keyspace can not run " + protocol;
+  return {};
 }
 
-void EtcdKeyspace::write_metrics(std::string& out) const { write_node_metrics(out, node_, keyspace_, pool_); }
+void EtcdKeyspace::write_metrics(std::string& out) const {
+  write_node_metrics(out, listeners_.admin().premises());
+}
 
 }  // namespace quorate::server

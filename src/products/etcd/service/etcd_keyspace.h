@@ -91,15 +91,11 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
   [[nodiscard]] bool has_room(std::uint64_t bytes) const override {
     return !node_.low_on_space() && Backend::has_room(bytes);
   }
-  [[nodiscard]] std::vector<Carried> keyspaces() const override;
   [[nodiscard]] std::expected<void, std::string> all_able(const std::string& ability) const override {
     // Every release with a Byzantine protocol has signed clients. A traitor must not be able to deny it.
     if (keyspace_.byzantine() && ability == models::etcd::signed_clients_ability) return {};
     return node_.all_able(keyspace_, ability);
   }
-  [[nodiscard]] std::vector<std::string> protocols() const override { return node_.protocols(); }
-  void set_protocol(const std::string& keyspace, const std::string& protocol, ProtocolSet done) override;
-  [[nodiscard]] api::etcd::PoolAdmin* pool() override { return admin_; }
   [[nodiscard]] bool managed() const override { return managed_(); }
   void write_metrics(std::string& out) const override;
   void prove(Bytes command, replica::ProveDone done) override {
@@ -114,13 +110,13 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
     if (level.kind == linearizable || level.kind == lease) done = sharding_->behind_holder(std::move(done));
     server::read_at(keyspace_, level, [this] { return model().revision(); }, std::move(done));
   }
+  void tell_admin_service();
+  [[nodiscard]] std::string why_no_change(const std::string& keyspace, const std::string& protocol);
 
   runtime::Node& node_;
   runtime::Keyspace& keyspace_;
   const Config& node_config_;
   const Keyspace& config_;
-  api::etcd::PoolAdmin* admin_;
-  const cluster::Pool* pool_;
   std::function<bool()> managed_;
   const http::Limits limits_;
   std::unique_ptr<Sharding> sharding_;

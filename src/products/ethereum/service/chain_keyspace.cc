@@ -2,7 +2,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "etcd/api/metrics.h"
+#include "admin/prometheus.h"
 #include "ethereum/ledger/participant.h"
 #include "ethereum/ledger/stakes.h"
 #include "ethereum/service/front.h"
@@ -17,13 +17,15 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
   ChainKeyspace(const Premises& premises, ledger::Participant& participant)
       : premises_(premises),
         participant_(participant),
-        front_(premises, {.backend = *this,
-                          .trouble = [this] { return obstacle(); },
-                          .metrics = [this](std::string& out) { write_metrics(out); }}) {}
+        front_(premises,
+               {.backend = *this,
+                .obstacle = [this] { return obstacle().empty() ? why_finality_stands() : obstacle(); },
+                .metrics = [this](std::string& out) { write_metrics(out); },
+                .news = [this] { note_final_block(); }}) {}
 
   std::expected<void, std::string> listen() override {
-    front_.listeners().show(
-        ledger_subject(books(), [this](dashboard::Replica& replica) { describe_chain(replica); }));
+    front_.listeners().show(ledger_subject(premises_.config, books(),
+                                           [this](dashboard::Replica& replica) { describe_chain(replica); }));
     return front_.listen();
   }
   // Whether it has the latest block it may never know. /health tells while it is behind.
@@ -42,6 +44,26 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
     reply(rpc::answer_to(participant_.submit(raw), books()));
   }
   void read(replica::ReadDone done) override { done(Index()); }
+
+  void note_final_block() {
+    if (std::exchange(final_block_, participant_.books().settled()) != final_block_)
+      final_since_ = std::chrono::steady_clock::now();
+  }
+
+  // Such a node still answers reads, but no payment that it takes becomes final. Finality also pauses by
+  // chance, so a node that hears enough of the others gets much more time.
+  [[nodiscard]] std::string why_finality_stands() {
+    note_final_block();
+    const ledger::Participant::Standing now = participant_.standing();
+    const auto& terms = participant_.charter().terms;
+    const bool outvoted =
+        participant_.charter().power() != ledger::Power::work && 3 * now.heard <= 2 * now.members;
+    const std::uint64_t blocks = (outvoted ? 10 : 60) + 3 * terms.depth + (outvoted ? 0 : 4 * terms.seats);
+    const auto still = static_cast<std::uint64_t>((std::chrono::steady_clock::now() - final_since_) / 1ms);
+    if (still < std::max<std::uint64_t>(10'000, blocks * terms.block_ms)) return {};
+    return fmt::format("no block has become final for {} s; this node hears {} of the chain's {} nodes",
+                       still / 1000, now.heard, now.members);
+  }
 
   std::string syncing() const override {
     if (!participant_.catching_up()) return {};
@@ -112,7 +134,7 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
 
   void write_metrics(std::string& out) const {
     const auto put = [&out](const char* name, const char* type, const char* help, std::uint64_t value) {
-      api::etcd::write_metric(out, name, type, help, static_cast<double>(value));
+      admin::write_metric(out, name, type, help, static_cast<double>(value));
     };
     const ledger::Participant::Standing now = participant_.standing();
     put("quorate_ledger_chain_height", "gauge", "The last block of the chain, final or not.", now.height);
@@ -126,6 +148,8 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
 
   const Premises premises_;
   ledger::Participant& participant_;
+  std::uint64_t final_block_ = 0;
+  std::chrono::steady_clock::time_point final_since_ = std::chrono::steady_clock::now();
   LedgerFront front_;
 };
 

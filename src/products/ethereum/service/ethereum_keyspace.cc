@@ -7,9 +7,6 @@
 #include "ethereum/service/ethereum_config.h"
 #include "ethereum/service/front.h"
 #include "replica/state_inspection.h"
-#include "server/far/far_keyspace.h"
-#include "server/metrics.h"
-#include "server/proof/pages.h"
 
 namespace quorate::server {
 namespace {
@@ -52,28 +49,19 @@ class EthereumKeyspace final : public Service, private rpc::Backend {
                       served_.keyspace.propose(std::move(command), std::move(done));
                     }},
                    intake_, served.config.name),
-        front_(served.premises(),
-               {.backend = *this,
-                .trouble = [this] { return served_.keyspace.leader().none() ? "no leader" : obstacle(); },
-                .metrics = [this](std::string& out) { write_member_metrics(out, served_, leader_changes_); },
-                .page =
-                    [this](http::Exchange& exchange) {
-                      return serve_log_page(served_.keyspace, exchange) ||
-                             serve_place_page(served_.keyspace, exchange);
-                    },
-                .news = [this] { sequencer_.propose(); }}) {}
-  ~EthereumKeyspace() override { served_.keyspace.on_leader_changed(nullptr); }
+        front_(served.premises(), {.backend = *this,
+                                   .obstacle = [this] { return obstacle(); },
+                                   .news = [this] { sequencer_.propose(); }}) {}
 
   std::expected<void, std::string> listen() override {
     auto own = own_genesis(served_.config);
     if (!own) return std::unexpected("keyspace '" + served_.config.name + "': " + own.error());
     genesis_ = *std::move(own);
-    front_.listeners().show(ledger_subject(model_));
+    front_.listeners().show(ledger_subject(served_.config, model_));
     return front_.listen();
   }
 
   void start(std::function<void()> ready) override {
-    served_.keyspace.on_leader_changed([this] { ++leader_changes_; });
     sequencer_.start(std::exchange(genesis_, std::nullopt));
     front_.listeners().await_leader(std::move(ready));
   }
@@ -132,7 +120,6 @@ class EthereumKeyspace final : public Service, private rpc::Backend {
   models::ethereum::Intake intake_;
   rpc::Sequencer sequencer_;
   std::optional<models::ethereum::Genesis> genesis_;  // from listen() to start()
-  std::uint64_t leader_changes_ = 0;
   LedgerFront front_;
 };
 

@@ -6,7 +6,7 @@
 #include <boost/asio/post.hpp>
 #include <spdlog/spdlog.h>
 
-#include "etcd/api/metrics.h"
+#include "admin/prometheus.h"
 #include "ethereum/api/genesis_file.h"
 #include "ethereum/service/ethereum_config.h"
 #include "server/logless.h"
@@ -27,7 +27,6 @@ LedgerFront::LedgerFront(const Premises& premises, Owner owner)
     : premises_(premises),
       owner_(std::move(owner)),
       intake_(owner_.backend.intake()),
-      access_(rules()),
       port_(premises.io, owner_.backend,
             {premises.config.name, premises.config.ethereum->admin_token,
              // A chain refuses all that an operator may ask, and its words say what to do instead.
@@ -36,6 +35,14 @@ LedgerFront::LedgerFront(const Premises& premises, Owner owner)
       listeners_(premises) {
   port_.backlog->limit = premises.answer_bytes;
   intake_.on_news = [this] { look_soon(); };
+  admin::Hooks& hooks = listeners_.admin().hooks;
+  hooks.obstacle = owner_.obstacle;
+  hooks.metrics = [this](std::string& out) { write_metrics(out); };
+  hooks.cut_off = [this] { port_.stop(); };  // subscribers would wait for blocks that never come here
+  hooks.refusals.no_right.message =
+      premises.config.ethereum->admin_token.empty()
+          ? "this takes an operator, and the node has no keyspace.ethereum.admin_token"
+          : "this takes the node's admin_token: --user admin:TOKEN";
 }
 
 LedgerFront::~LedgerFront() {
@@ -64,10 +71,7 @@ std::expected<void, std::string> LedgerFront::listen() {
   for (const auto& address : config.listen) {
     if (opened) opened = listeners_.listen(address, port_, "Ethereum's clients", limits());
   }
-  for (const auto& address : config.listen_metrics) {
-    if (opened) opened = listeners_.listen(address, *this, "metrics", limits());
-  }
-  return opened;
+  return opened ? listeners_.listen_for_metrics() : opened;
 }
 
 void LedgerFront::shutdown(std::function<void()> done) {
@@ -95,25 +99,9 @@ http::Limits LedgerFront::limits() const {
   return made;
 }
 
-void LedgerFront::handle(http::Exchange& exchange) {
-  using api::ethereum::answer_in_text;
-  const bool health = exchange.path() == "/health";
-  if (access_.answered(exchange, health ? http::Stake::nothing : http::Stake::answer)) return;
-  if (owner_.page && owner_.page(exchange)) return;
-  if (exchange.path() == "/metrics") return answer_in_text(exchange, 200, metrics());
-  if (!health) {
-    return answer_in_text(exchange, 404,
-                          fmt::format("there are /metrics{}; the clients' port has JSON-RPC at /\n",
-                                      owner_.page ? ", /health and /log/" : " and /health"));
-  }
-  const std::string trouble = owner_.trouble();
-  answer_in_text(exchange, trouble.empty() ? 200 : 503, trouble.empty() ? "ok\n" : trouble + "\n");
-}
-
-std::string LedgerFront::metrics() {
-  std::string out;
+void LedgerFront::write_metrics(std::string& out) {
   const auto put = [&out](const char* name, const char* type, const char* help, std::uint64_t value) {
-    api::etcd::write_metric(out, name, type, help, static_cast<double>(value));
+    admin::write_metric(out, name, type, help, static_cast<double>(value));
   };
   const models::ethereum::Books& books = owner_.backend.books();
   put("quorate_ledger_block", "gauge", "The number of the latest block.",
@@ -126,8 +114,7 @@ std::string LedgerFront::metrics() {
       "Transactions in this node's pool that wait for an earlier nonce.", intake_.pool.waiting());
   put("quorate_ledger_requests_total", "counter", "Messages of JSON-RPC; a batch counts once.",
       port_.messages());
-  owner_.metrics(out);
-  return out;
+  if (owner_.metrics) owner_.metrics(out);
 }
 
 }  // namespace quorate::server

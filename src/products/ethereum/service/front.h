@@ -18,10 +18,9 @@ class LedgerFront final : private http::Handler {
  public:
   struct Owner {
     api::ethereum::Backend& backend;
-    std::function<std::string()> trouble;                          // for /health. Empty: none
-    std::function<void(std::string& out)> metrics;                 // its own
-    std::function<bool(http::Exchange& exchange)> page = nullptr;  // true: it has served one of its own
-    std::function<void()> news = nullptr;                          // soon behind those of the intake
+    std::function<std::string()> obstacle;                    // for /health. Empty: none
+    std::function<void(std::string& out)> metrics = nullptr;  // its own
+    std::function<void()> news = nullptr;                     // soon behind those of the intake
   };
   LedgerFront(const Premises& premises, Owner owner);
   ~LedgerFront() override;
@@ -33,14 +32,13 @@ class LedgerFront final : private http::Handler {
  private:
   [[nodiscard]] http::Access::Rules rules() const;
   [[nodiscard]] http::Limits limits() const;
-  void handle(http::Exchange& exchange) override;
-  [[nodiscard]] std::string metrics();
+  void handle(http::Exchange& exchange) override { listeners_.pages().handle(exchange); }
+  void write_metrics(std::string& out);
   void look_soon();
 
   const Premises premises_;
   Owner owner_;
   models::ethereum::Intake& intake_;
-  http::Access access_;
   api::ethereum::Port port_;
   Listeners listeners_;
   bool looks_soon_ = false;

@@ -1,9 +1,12 @@
 // The blocks of a ledger, the latest first. Whoever reaches the port may read them all, as by JSON-RPC.
+#include "crypto/digest.h"
 #include "ethereum/api/text.h"
 #include "ethereum/ledger/explain.h"
 #include "ethereum/model/books.h"
+#include "ethereum/service/ethereum_config.h"
 #include "observatory/log_subject.h"
 #include "proof/text.h"
+#include "server/logless.h"
 
 namespace quorate::server {
 namespace {
@@ -12,8 +15,9 @@ class LedgerSubject final : public dashboard::Subject {
  public:
   using LoggedIn = std::move_only_function<void(Told<dashboard::Viewer>)>;
 
-  LedgerSubject(const models::ethereum::Books& books, std::function<void(dashboard::Replica&)> more)
-      : books_(books), more_(std::move(more)) {}
+  LedgerSubject(const Keyspace& config, const models::ethereum::Books& books,
+                std::function<void(dashboard::Replica&)> more)
+      : config_(config), books_(books), more_(std::move(more)) {}
 
   void describe(dashboard::Replica& replica) override {
     replica.facts = {{"block", std::to_string(books_.head() ? books_.head()->header.number : 0)},
@@ -24,6 +28,15 @@ class LedgerSubject final : public dashboard::Subject {
   dashboard::Asks asks() override { return dashboard::Asks::nothing; }
   void log_in(const dashboard::Login&, LoggedIn done) override {
     done(dashboard::Viewer{dashboard::Viewer::Rank::admin});
+  }
+  // Hashes are compared, so the time tells nothing of the token. A chain has nothing that an operator
+  // changes.
+  dashboard::Authority authority(const dashboard::Login& login, const dashboard::Viewer&) override {
+    const Ethereum& own = *config_.ethereum;
+    const bool fits = own.admin_token.empty()
+                          ? own.development || stands_alone(config_)
+                          : crypto::digest_of({login.secret}) == crypto::digest_of({own.admin_token});
+    return fits ? dashboard::Authority::full : dashboard::Authority::none;
   }
   bool may_see(const dashboard::Viewer&, std::string_view) override { return true; }
   std::vector<dashboard::Shelf> shelves() override { return {{"blocks"}}; }
@@ -96,15 +109,16 @@ class LedgerSubject final : public dashboard::Subject {
             .note = fmt::format("{} transaction{}", block.transactions, block.transactions == 1 ? "" : "s")};
   }
 
+  const Keyspace& config_;
   const models::ethereum::Books& books_;
   std::function<void(dashboard::Replica&)> more_;
 };
 
 }  // namespace
 
-SubjectPtr ledger_subject(const models::ethereum::Books& books,
+SubjectPtr ledger_subject(const Keyspace& config, const models::ethereum::Books& books,
                           std::function<void(dashboard::Replica&)> more) {
-  return std::make_unique<LedgerSubject>(books, std::move(more));
+  return std::make_unique<LedgerSubject>(config, books, std::move(more));
 }
 
 }  // namespace quorate::server

@@ -171,6 +171,7 @@ void Conversation::dispatch() {
   if (refuses_to_merge(*spec, port_.settings.merges && needs_log(*spec, words))) return;
   if (transaction_) return add_to_transaction(spec->flags);
   if (spec->name == "unwatch") watching_ = {};
+  if (spec->name == "ping" && port_.cut_off()) return reply_.error(error_for(replica::Failure::no_leader));
   if (spec->handler.stateless != nullptr) return spec->handler.stateless(words, reply_);
   enqueue({Request::Kind::command, database_, reply_.resp3, Bytes::copy(reader_.packed())}, spec->flags,
           reader_.packed().size());

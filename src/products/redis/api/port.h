@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -51,6 +52,8 @@ class Port final : public http::Handler {
   Counts counts;
   std::map<std::uint64_t, const Conversation*> conversations;  // by id
   std::size_t backups = 0;                                     // that are being read
+  // Whether this node has had no leader for some seconds. PING then fails, so that balancers leave the node.
+  std::function<bool()> cut_off = [] { return false; };
 
  private:
   Rng rng_;

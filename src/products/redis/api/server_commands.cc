@@ -32,7 +32,8 @@ std::string standing_text(const Standing& standing, const models::redis::State& 
       state.revision, figures);
 }
 
-// Every node takes writes, so each calls itself a master.
+// Every node takes writes, so each calls itself a master. One that is cut off looks like a replica that has
+// lost its master, which is what the checks of balancers and clients know.
 Named info_sections(const Port& port, const http::Limits& limits) {
   const models::redis::State& state = port.backend.state();
   const auto uptime = (http::Clock::now() - port.begun) / 1s;
@@ -49,7 +50,8 @@ Named info_sections(const Port& port, const http::Limits& limits) {
                                 "total_net_input_bytes:{}\r\ntotal_net_output_bytes:{}\r\nevicted_keys:0\r\n",
                                 port.counts.connections, port.counts.commands, port.traffic.received,
                                 port.traffic.sent)},
-          {"Replication", "role:master\r\nconnected_slaves:0\r\n"},
+          {"Replication", port.cut_off() ? "role:slave\r\nmaster_link_status:down\r\nconnected_slaves:0\r\n"
+                                         : "role:master\r\nconnected_slaves:0\r\n"},
           {"Cluster", "cluster_enabled:0\r\n"},
           {"Quorate", standing_text(port.backend.standing(), state)},
           {"Keyspace", databases_text(state)}};

@@ -31,6 +31,34 @@ class GossipBackup final : public api::redis::Backup {
   eventual::Backup backup_;
 };
 
+// A member leaves the ring first. The log removes it when it holds nothing.
+void leave_ring(const runtime::Keyspace& log, eventual::Group& group, NodeId member, admin::Changed done) {
+  const auto members = log.status().membership.members;
+  if (std::ranges::none_of(members,
+                           [&](const Member& each) { return each.id != member && each.role == Role::voter; }))
+    return done(std::unexpected("no voter would be left"));
+  const eventual::Layout& next = group.site().charter.next;
+  if (next.hosts.size() == 1 && next.find(member) != nullptr)
+    return done(std::unexpected("no member would be left to hold the keys"));
+  group.leave(member, [done = std::move(done)](bool taken) {
+    taken ? done({})
+          : done(std::unexpected("a change of the ring needs a majority of the voters; try again"));
+  });
+}
+
+std::string why_ring_serves_nobody(const eventual::Group& group) {
+  const eventual::Site& site = group.site();
+  if (!site.serves()) return "this node has no place in the ring yet";
+  const eventual::Quorum quorum = site.quorum({});
+  const auto reached =
+      static_cast<std::size_t>(std::ranges::count_if(site.charter.members, [&](NodeId member) {
+        return member == site.self || group.peers().reachable(member);
+      }));
+  const std::size_t needed = std::min<std::size_t>(std::max(quorum.r, quorum.w), site.charter.members.size());
+  if (reached >= needed) return {};
+  return fmt::format("this node reaches {} of the ring's members, and R and W need {}", reached, needed);
+}
+
 class GossipBackend final : public api::redis::Backend {
  public:
   GossipBackend(const Served& served, eventual::Group& group) : served_(served), group_(group) {}
@@ -65,7 +93,6 @@ class GossipBackend final : public api::redis::Backend {
     return standing;
   }
 
-  // A member leaves the ring first. The log removes it when it holds nothing.
   void change(const api::redis::Change& change, Changed done) override {
     using Kind = api::redis::Change::Kind;
     if (change.kind == Kind::protocol)
@@ -78,15 +105,7 @@ class GossipBackend final : public api::redis::Backend {
     const auto named =
         std::ranges::find(members, net::to_string(*address), &api::redis::Standing::Member::address);
     if (named == members.end()) return done(std::unexpected("no server has the address " + change.name));
-    if (named->voter && std::ranges::count(members, true, &api::redis::Standing::Member::voter) == 1)
-      return done(std::unexpected("no voter would be left"));
-    const eventual::Layout& next = group_.site().charter.next;
-    if (next.hosts.size() == 1 && next.find(member_at(named->id)) != nullptr)
-      return done(std::unexpected("no member would be left to hold the keys"));
-    group_.leave(member_at(named->id), [done = std::move(done)](bool taken) {
-      taken ? done({})
-            : done(std::unexpected("a change of the ring needs a majority of the voters; try again"));
-    });
+    leave_ring(served_.keyspace, group_, member_at(named->id), std::move(done));
   }
 
  private:
@@ -150,6 +169,7 @@ std::unique_ptr<BareService> serve_gossip(const Premises& premises, node::Statef
                       .answer_bytes = premises.answer_bytes,
                       .descriptors = premises.descriptors,
                       .door = premises.door,
+                      .admin = premises.admin,
                       .pool = premises.pool,
                       .managed = premises.managed,
                       .observatory = premises.observatory};
@@ -159,7 +179,12 @@ std::unique_ptr<BareService> serve_gossip(const Premises& premises, node::Statef
       [&its](const Served& lasting, api::redis::Port& port) {
         return gossip_subject(lasting.config, its, port);
       },
-      [&its] { return its.site().serves(); });
+      [&its] { return its.site().serves(); },
+      {.obstacle = [&its] { return why_ring_serves_nobody(its); },
+       .needs_leader = false,
+       .remove_member = [&its, log = premises.log](
+                            NodeId member,
+                            admin::Changed done) { leave_ring(*log, its, member, std::move(done)); }});
 }
 
 }  // namespace quorate::server

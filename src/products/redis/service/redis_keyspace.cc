@@ -5,12 +5,11 @@
 
 #include <spdlog/spdlog.h>
 
-#include "etcd/api/metrics.h"
+#include "admin/prometheus.h"
 #include "redis/api/port.h"
 #include "redis/service/redis_backend.h"
 #include "redis/service/redis_config.h"
 #include "server/listeners.h"
-#include "server/member_pages.h"
 
 namespace quorate::server {
 namespace {
@@ -41,13 +40,16 @@ http::Limits redis_limits(const Served& served, const Redis& redis) {
 class RedisKeyspace final : public Service {
  public:
   RedisKeyspace(const Served& served, const MakeRedisBackend& backend, MakeRedisSubject subject,
-                std::function<bool()> serves)
+                std::function<bool()> serves, admin::Hooks hooks)
       : served_(served),
         subject_(std::move(subject)),
         serves_(std::move(serves)),
         backend_(backend(served_)),
-        pages_(served_, [this](std::string& out) { write_metrics(out); }),
-        listeners_(served) {}
+        listeners_(served) {
+    hooks.metrics = [this](std::string& out) { write_metrics(out); };
+    hooks.refusals.no_login.message = "this keyspace needs its password: --user default:PASSWORD";
+    listeners_.admin().hooks = std::move(hooks);
+  }
 
   std::expected<void, std::string> listen() override {
     const Keyspace& config = served_.config;
@@ -61,6 +63,7 @@ class RedisKeyspace final : public Service {
                                  std::move(*password), static_cast<std::uint32_t>(config.max_request_bytes),
                                  config.quota, config.listen.front().port, serves_ != nullptr});
     port_->backlog->limit = served_.answer_bytes;
+    if (!serves_) port_->cut_off = [this] { return listeners_.admin().leader().cut_off(); };
     listeners_.show(subject_(served_, *port_));
     auto opened = listeners_.open_tls({});
     for (const auto& address : config.listen) {
@@ -68,7 +71,7 @@ class RedisKeyspace final : public Service {
         opened = listeners_.listen(address, *port_, "Redis's clients", redis_limits(served_, redis),
                                    port_->speaker());
     }
-    return opened ? pages_.listen(listeners_) : opened;
+    return opened ? listeners_.listen_for_metrics() : opened;
   }
 
   void start(std::function<void()> ready) override {
@@ -92,9 +95,8 @@ class RedisKeyspace final : public Service {
  private:
   void write_metrics(std::string& out) const {
     const auto put = [&out](std::string_view name, const char* help, std::uint64_t value) {
-      api::etcd::write_metric(out, "quorate_redis_" + std::string(name),
-                              name.ends_with("_total") ? "counter" : "gauge", help,
-                              static_cast<double>(value));
+      admin::write_metric(out, "quorate_redis_" + std::string(name),
+                          name.ends_with("_total") ? "counter" : "gauge", help, static_cast<double>(value));
     };
     const models::redis::State& state = backend_->state();
     if (!serves_) put("keys", "Keys in all databases.", state.keys());
@@ -116,7 +118,6 @@ class RedisKeyspace final : public Service {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>();  // cancel() misses a wait that has just ended
   std::unique_ptr<api::redis::Backend> backend_;
   std::optional<api::redis::Port> port_;
-  MemberPages pages_;
   Listeners listeners_;
 };
 
@@ -127,14 +128,16 @@ std::unique_ptr<models::Model> make_redis_model(std::uint64_t) {
 }
 
 std::unique_ptr<Service> serve_redis(const Served& served) {
-  return serve_redis_by(
-      served, [](const Served& lasting) { return std::make_unique<RedisLogBackend>(lasting); },
-      &redis_subject, nullptr);
+  return serve_redis_by(served,
+                        [](const Served& lasting) { return std::make_unique<RedisLogBackend>(lasting); },
+                        &redis_subject, nullptr, {});
 }
 
 std::unique_ptr<Service> serve_redis_by(const Served& served, const MakeRedisBackend& backend,
-                                        MakeRedisSubject subject, std::function<bool()> serves) {
-  return std::make_unique<RedisKeyspace>(served, backend, std::move(subject), std::move(serves));
+                                        MakeRedisSubject subject, std::function<bool()> serves,
+                                        admin::Hooks hooks) {
+  return std::make_unique<RedisKeyspace>(served, backend, std::move(subject), std::move(serves),
+                                         std::move(hooks));
 }
 
 }  // namespace quorate::server

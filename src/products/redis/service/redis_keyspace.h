@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 
+#include "admin/hooks.h"
 #include "observatory/subjects.h"
 #include "server/service.h"
 
@@ -19,6 +20,7 @@ namespace quorate::server {
 using MakeRedisBackend = std::function<std::unique_ptr<api::redis::Backend>(const Served& lasting)>;
 using MakeRedisSubject = std::function<SubjectPtr(const Served& lasting, api::redis::Port& port)>;
 [[nodiscard]] std::unique_ptr<Service> serve_redis_by(const Served& served, const MakeRedisBackend& backend,
-                                                      MakeRedisSubject subject, std::function<bool()> serves);
+                                                      MakeRedisSubject subject, std::function<bool()> serves,
+                                                      admin::Hooks hooks);
 
 }  // namespace quorate::server

@@ -110,7 +110,8 @@ class RedisSubject final : public LogSubject<redis::RedisModel> {
     dashboard::Item item{.found = true,
                          .editable = type == "string",
                          .stamp = std::to_string(model().state().revision),
-                         .facts = {{"type", type}}};
+                         .facts = {{"type", type}},
+                         .deletable = true};
     if (const std::string left = one(database, {"TTL", key}); left != "-1")
       item.facts.push_back({"seconds to live", left});
     std::string value;

@@ -3,6 +3,7 @@
 
 #include "observatory/log_subject.h"
 #include "proof/text.h"
+#include "zookeeper/model/configuration.h"
 #include "zookeeper/model/jute.h"
 #include "zookeeper/model/paths.h"
 #include "zookeeper/model/tables.h"
@@ -67,6 +68,28 @@ class ZnodeSubject final : public LogSubject<znode::ZnodeModel> {
     const auto& required = settings().required_schemes;
     if (!required.empty() && (viewer.proof.empty() || !required.contains("digest"))) viewer = {};
     done(std::move(viewer));
+  }
+
+  // As for a change of protocol on ZooKeeper's own port: where there is no super user, nobody may write
+  // /zookeeper/config, and the administrators of the root decide.
+  dashboard::Authority authority(const dashboard::Login& /*login*/,
+                                 const dashboard::Viewer& viewer) override {
+    if (std::ranges::count(identities_of(viewer), znode::super_identity()) != 0)
+      return dashboard::Authority::full;
+    const Zookeeper& config = settings();
+    const bool has_super =
+        !config.super_digest.empty() || !config.super_subject.empty() || !config.sasl.super_users.empty();
+    const bool manages = has_super ? may(viewer, read(znode::config_path), znode::permission::write)
+                                   : may(viewer, read(znode::root_path), znode::permission::admin);
+    return manages ? dashboard::Authority::manager : dashboard::Authority::none;
+  }
+  // The tree can not be read in the middle of a long command. The last answer stands then.
+  bool open_to_anybody() override {
+    if (!busy()) {
+      root_is_open_ = settings().required_schemes.empty() &&
+                      may({}, read(znode::root_path), znode::permission::read | znode::permission::create);
+    }
+    return root_is_open_;
   }
 
   bool may_see(const dashboard::Viewer& viewer, std::string_view key) override {
@@ -156,6 +179,8 @@ class ZnodeSubject final : public LogSubject<znode::ZnodeModel> {
   }
 
  private:
+  bool root_is_open_ = false;
+
   [[nodiscard]] const Zookeeper& settings() const { return served_.config.zookeeper; }
   [[nodiscard]] static std::string_view path_of(std::string_view folder) {
     return znode::named(folder.ends_with('/') ? folder.substr(0, folder.size() - 1) : folder);

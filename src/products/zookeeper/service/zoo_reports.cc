@@ -4,7 +4,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "etcd/api/metrics.h"
+#include "admin/prometheus.h"
 #include "zookeeper/service/zoo_members.h"
 
 namespace quorate::server {
@@ -67,9 +67,9 @@ void note_leader(const Served& served, api::zookeeper::Port& port) {
 
 void write_request_times(std::string& out, const api::zookeeper::Counts& counts) {
   const char* name = "quorate_zookeeper_request_duration_seconds";
-  api::etcd::write_head(out, name, "histogram", "Time from the arrival of a request to its answer.");
-  api::etcd::write_durations(out, name, "kind=\"read\"", counts.reads);
-  api::etcd::write_durations(out, name, "kind=\"update\"", counts.updates);
+  quorate::admin::write_head(out, name, "histogram", "Time from the arrival of a request to its answer.");
+  quorate::admin::write_durations(out, name, "kind=\"read\"", counts.reads);
+  quorate::admin::write_durations(out, name, "kind=\"update\"", counts.updates);
 }
 
 http::Access::Rules page_rules(const Served& served) {

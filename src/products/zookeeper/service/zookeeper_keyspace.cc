@@ -5,8 +5,6 @@
 
 #include <spdlog/spdlog.h>
 
-#include "server/metrics.h"
-
 namespace quorate::server {
 namespace {
 
@@ -69,10 +67,22 @@ ZookeeperKeyspace::ZookeeperKeyspace(const Served& served)
       prometheus_(port_, page_rules(served), api::zookeeper::AdminPages::Serves::metrics),
       listeners_(served) {
   pages_.backlog->limit = served.answer_bytes;
+  admin::Hooks& hooks = listeners_.admin().hooks;
+  hooks.metrics = [this](std::string& out) { write_request_times(out, port_.counts); };
+  hooks.refusals.no_right.message =
+      "this takes the super user: set a superDigest, and use --user super:PASSWORD";
+  // The leader would undo any other change, since it makes the members follow the list of servers.
+  hooks.refuses_members = [this]() -> std::string {
+    if (served_.config.zookeeper.reconfig)
+      return "/zookeeper/config lists the servers of this keyspace: change them with ZooKeeper's reconfig";
+    return served_.node_config.zoo_cfg
+               ? "the server lines of zoo.cfg list the servers of this keyspace: change "
+                 "them in each file, and restart the servers one by one"
+               : "";
+  };
 }
 
 ZookeeperKeyspace::~ZookeeperKeyspace() {
-  served_.keyspace.on_leader_changed(nullptr);
   if (audit_) model().on_ephemerals_ended = nullptr;
 }
 
@@ -111,18 +121,12 @@ void ZookeeperKeyspace::start(std::function<void()> ready) {
   const auto look = [this] {
     note_leader(served_, port_);
     stopwatch_.leader_changed();
-    if (!served_.keyspace.leader().none()) {
-      leaderless_since_.reset();
-    } else if (!leaderless_since_) {
-      leaderless_since_ = std::chrono::steady_clock::now();
-    }
   };
   look();
-  served_.keyspace.on_leader_changed([this, look] {
-    ++leader_changes_;
+  listeners_.admin().hooks.leader_changed = [this, look] {
     look();
     ensemble_.look_soon();
-  });
+  };
   ensemble_.start();
   listeners_.await_leader(std::move(ready));
 }
@@ -136,8 +140,9 @@ void ZookeeperKeyspace::shutdown(std::function<void()> done) {
 // its log would serve a tree that is older than what it has served before.
 bool ZookeeperKeyspace::read_only() const {
   const Zookeeper& config = served_.config.zookeeper;
-  return config.read_only_mode && leaderless_since_ &&
-         std::chrono::steady_clock::now() - *leaderless_since_ > std::max<Duration>(2s, config.tick) &&
+  const auto since = listeners_.admin().leader().leaderless_since();
+  return config.read_only_mode && since &&
+         std::chrono::steady_clock::now() - *since > std::max<Duration>(2s, config.tick) &&
          served_.keyspace.replayed() && !served_.keyspace.status().rejoining;
 }
 
@@ -161,9 +166,6 @@ Standing ZookeeperKeyspace::standing() const {
   return standing;
 }
 
-void ZookeeperKeyspace::write_metrics(std::string& out) const {
-  write_request_times(out, port_.counts);
-  write_member_metrics(out, served_, leader_changes_);
-}
+void ZookeeperKeyspace::write_metrics(std::string& out) const { listeners_.pages().write_metrics(out); }
 
 }  // namespace quorate::server

@@ -66,8 +66,6 @@ class ZookeeperKeyspace final : public Service, private api::zookeeper::Backend 
   api::zookeeper::AdminPages prometheus_;
   Listeners listeners_;
   ZooStopwatch stopwatch_{served_, port_};
-  std::uint64_t leader_changes_ = 0;
-  std::optional<std::chrono::steady_clock::time_point> leaderless_since_;
   std::optional<api::zookeeper::Audit> audit_;
 };
 

@@ -1,13 +1,13 @@
-// What answers quoratepb.Pool. The server has it; the API only checks who may ask.
+// What answers quoratepb.Pool. It runs on the home lane. The admin service checks who may ask.
 #pragma once
 
 #include <expected>
 #include <functional>
 
 #include "api/proto/pool.pb.h"
-#include "etcd/api/errors.h"
+#include "http/rpc.h"
 
-namespace quorate::api::etcd {
+namespace quorate::admin {
 
 class PoolAdmin {
  public:
@@ -17,9 +17,9 @@ class PoolAdmin {
   virtual ~PoolAdmin() = default;
 
   using Surveyed = std::function<void(const quoratepb::PoolSurveyResponse&)>;
-  using Changed = std::function<void(const std::expected<quoratepb::PoolChangeResponse, Status>&)>;
+  using Changed = std::function<void(const std::expected<quoratepb::PoolChangeResponse, http::Status>&)>;
   virtual void survey(const quoratepb::PoolSurveyRequest& request, Surveyed done) = 0;
   virtual void change(const quoratepb::PoolChangeRequest& request, Changed done) = 0;
 };
 
-}  // namespace quorate::api::etcd
+}  // namespace quorate::admin

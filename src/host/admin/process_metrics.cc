@@ -1,5 +1,3 @@
-#include "etcd/api/process_metrics.h"
-
 #include <cmath>
 #include <cstdint>
 #include <filesystem>
@@ -15,9 +13,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "etcd/api/metrics.h"
+#include "admin/prometheus.h"
 
-namespace quorate::api::etcd {
+namespace quorate::admin {
 
 namespace {
 
@@ -82,4 +80,4 @@ void write_process_metrics(std::string& out) {
   write_metric(out, "os_fd_limit", "gauge", "Limit on open file descriptors, by etcd's name.", most);
 }
 
-}  // namespace quorate::api::etcd
+}  // namespace quorate::admin
