@@ -28,7 +28,9 @@ ENDPOINTS
 
 ENVIRONMENT
   Each common option has a variable: QUORATE_CACERT, else ETCDCTL_CACERT, for --cacert.
-  NO_COLOR turns colours off.
+  NO_COLOR turns colours off.)";
+
+constexpr const char* kCommonExitStatus = R"(
 
 EXIT STATUS
   0 done; 1 the cluster refused or was not reached; 3 invalid standard input;
@@ -65,7 +67,7 @@ std::string usage_error(const CLI::App& app, const CLI::ParseError& error) {
 
 Command::Command(const std::string& name, const std::string& summary, const std::string& notes)
     : app_(summary, "quorate " + name) {
-  app_.footer(notes + "\n" + kCommonNotes);
+  app_.footer(notes + "\n" + kCommonNotes + (notes.contains("EXIT STATUS") ? "" : kCommonExitStatus));
   app_.formatter(std::make_shared<HelpPage>());
   app_.fallthrough();
   define_globals();
@@ -193,7 +195,9 @@ int Command::run(std::vector<std::string> args, Action action) {
     return kBadArguments;
   } catch (const Failure& failure) {
     std::fflush(stdout);
-    if (!failure.text.empty()) print_error(failure.text + advice_on(failure.text));
+    if (!failure.text.empty())
+      print_error(failure.text + advice_on(failure.text) +
+                  (failure_note_.empty() ? "" : "\n" + failure_note_));
     return failure.code;
   }
 }

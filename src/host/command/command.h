@@ -89,6 +89,9 @@ class Command {
   void prefer(std::vector<client::Endpoint> endpoints) const {
     preferred_ = std::move(endpoints);
   }  // for endpoints()
+  void explain_failures(std::string note) const {
+    failure_note_ = std::move(note);
+  }  // a line below the error
   // The options of connect() with a TLS context of their own. Threads must not share one.
   [[nodiscard]] client::Options options_for_thread() const;
   [[nodiscard]] std::vector<client::Endpoint> endpoints() const;
@@ -125,6 +128,7 @@ class Command {
   mutable std::shared_ptr<tls::Context> tls_;            // once it was needed
   mutable std::optional<client::Metadata> credentials_;  // likewise
   mutable bool any_model_ = false;
+  mutable std::string failure_note_;
   mutable std::vector<client::Endpoint> preferred_;
   mutable std::optional<std::pair<std::string, std::string>> login_;  // the password is asked for only once
 };

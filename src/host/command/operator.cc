@@ -64,14 +64,18 @@ Reached reach_pool(const Command& command) {
   const std::string url = reached.about.pool_url();
   if (url.empty()) return reached;
   std::vector<client::Endpoint> guard = command.endpoints(url);
+  const std::string where =
+      "the endpoint does not run the pool: keyspace '" + reached.about.pool_keyspace() + "' does, at " + url;
+  if (reached.client->endpoint().tls && !guard.front().tls && !command.user_and_password().empty())
+    throw Failure{kError,
+                  where + ". That port has no TLS, so name it with --endpoints to send the login there"};
   // A node that listens on all its addresses is reached where the user has reached it.
   if (client::Endpoint& only = guard.front(); only.host == "0.0.0.0" || only.host == "::") {
     if (reached.client->endpoint().path.empty()) only.host = reached.client->endpoint().host;
   }
   auto guarding = first_to_answer(command, guard);
   if (guarding) return *std::move(guarding);
-  throw Failure{kError, "the pool is run at the port of keyspace '" + reached.about.pool_keyspace() +
-                            "': " + guarding.error().message};
+  throw Failure{kError, where + ": " + guarding.error().message};
 }
 
 }  // namespace quorate::cli

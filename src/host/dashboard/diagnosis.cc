@@ -51,13 +51,24 @@ class Doctor {
  public:
   Doctor(Overview& overview, const Survey& survey) : overview_(overview), survey_(survey) {
     for (const NodeView& node : overview.nodes) nodes_[node.id] = &node;
+    for (const auto& [node, answer] : survey.answers) {
+      for (const PortProblem& port : answer.report.port_problems)
+        failed_ports_.emplace(port.keyspace, std::pair(node, &port));
+      peer_tls_ = peer_tls_ || answer.report.peer_tls;
+    }
+    for (const KeyspaceView& each : overview.keyspaces) {
+      with_login_ += each.whole.has_login ? 1 : 0;
+      with_tls_ += each.whole.has_tls ? 1 : 0;
+    }
   }
 
   void examine() {
     for (KeyspaceView& keyspace : overview_.keyspaces) {
       const std::size_t before = found_.size();
       quorum(keyspace);
+      clients(keyspace);
       members(keyspace);
+      open_to_anybody(keyspace.whole);
       room(keyspace.whole);
       load(keyspace.whole);
       for (std::size_t at = before; at < found_.size(); ++at)
@@ -123,6 +134,56 @@ class Doctor {
                         : fmt::format("Start {} again, and stop no other node until then.", listed(down)));
   }
 
+  // A node of a release before 0.4 answers no trial, also not one that is relayed to it.
+  [[nodiscard]] bool all_answer_trials(const KeyspaceView& view) const {
+    return std::ranges::all_of(view.members, [this](const MemberView& member) {
+      const auto answer = survey_.answers.find(member.node);
+      return answer != survey_.answers.end() && answer->second.report.tries_ports;
+    });
+  }
+
+  // Whether clients are served. Where a quorum or a leader is missing, or an alarm is raised, that says it
+  // all.
+  void clients(const KeyspaceView& view) {
+    const Replica& keyspace = view.whole;
+    if (view.spare < 0 || (keyspace.has_leaders && keyspace.leader.none()) || !keyspace.alarms.empty())
+      return;
+    std::map<NodeId, std::string> causes;
+    const auto [first, last] = failed_ports_.equal_range(keyspace.keyspace);
+    for (auto each = first; each != last; ++each) {
+      const auto [node, port] = each->second;
+      if (!port->relayed || all_answer_trials(view))
+        causes[node] = port->url.empty() ? port->problem : fmt::format("at {}, {}", port->url, port->problem);
+    }
+    bool any_serves = false;
+    for (const MemberView& member : view.members) {
+      if (!member.trouble.empty()) causes[member.node] = member.trouble;
+      any_serves = any_serves || (member.reach != Reach::down && !causes.contains(member.node));
+      if (member.rejoining) causes.erase(member.node);  // which is a finding of its own
+    }
+    for (const auto& [node, cause] : causes) {
+      find(any_serves ? Level::warning : Level::critical, "serves_nobody",
+           fmt::format("{} serves no client of keyspace {}: {}.", name(node), keyspace.keyspace, cause),
+           fmt::format(
+               "Read the log of {}. It tells why a port could not be opened, and what a keyspace lacks.",
+               name(node)));
+    }
+  }
+
+  // In a cluster that protects nothing, Overview::open_ports only lists such a port.
+  void open_to_anybody(const Replica& keyspace) {
+    const auto open = std::ranges::find_if(overview_.open_ports, [&](const OpenPorts& each) {
+      return each.use == PortUse::clients && each.keyspace == keyspace.keyspace;
+    });
+    const bool others_have_logins = with_login_ > (keyspace.has_login ? 1U : 0U);
+    const bool others_have_tls = !keyspace.has_tls && (with_tls_ != 0 || peer_tls_);
+    if (open == overview_.open_ports.end() || (!others_have_logins && !others_have_tls)) return;
+    find(Level::warning, "open_port",
+         fmt::format("{} is open to anybody at {}, though the cluster otherwise has {}.", title(keyspace),
+                     listed(open->urls), others_have_logins ? "logins" : "TLS"),
+         "Give it a login, or demand certificates of its clients: docs/guide/operate.md.");
+  }
+
   void members(const KeyspaceView& view) {
     const Replica& keyspace = view.whole;
     for (const MemberView& member : view.members) {
@@ -133,6 +194,13 @@ class Doctor {
              keyspace.has_leaders
                  ? "Its log was damaged. Wait for it, then check its disk: docs/guide/when-a-disk-fails.md."
                  : "It was away, is new, or has lost its state. Wait for it; its log tells which.");
+      } else if (member.stalled) {
+        find(Level::warning, "stalled",
+             fmt::format("{} does not advance in keyspace {}: it has applied nothing for ten seconds, and is "
+                         "{} behind.",
+                         name(member.node), keyspace.keyspace, member.lag.value_or(0)),
+             "It may be receiving a snapshot. If this lasts, read its log, and look at its disk and its "
+             "links.");
       } else if (member.lag.value_or(0) > most_lag) {
         find(Level::warning, "lag",
              fmt::format("{} is {} entries behind in keyspace {}.", name(member.node), *member.lag,
@@ -330,6 +398,10 @@ class Doctor {
   Overview& overview_;
   const Survey& survey_;
   std::map<NodeId, const NodeView*> nodes_;
+  std::multimap<std::string, std::pair<NodeId, const PortProblem*>> failed_ports_;  // by keyspace
+  std::size_t with_login_ = 0;                                                      // keyspaces
+  std::size_t with_tls_ = 0;
+  bool peer_tls_ = false;
   std::vector<Finding> found_;
 };
 

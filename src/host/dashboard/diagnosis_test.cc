@@ -124,6 +124,47 @@ TEST_F(Diagnosis, EachFindingBeginsAtItsLimit) {
       200.);
 }
 
+TEST_F(Diagnosis, AQuorumIsNotEnoughWhereNoClientIsServed) {
+  main_at(2).trouble = "its genesis differs";
+  EXPECT_THAT(kinds(), ElementsAre("serves_nobody"));
+  EXPECT_EQ(seen().verdict.level, Level::warning);
+  for (const std::uint64_t id : {1U, 3U}) of(id).port_problems = {{"main", "http://a:1", "it is closed"}};
+  EXPECT_EQ(seen().verdict.level, Level::critical);
+  EXPECT_EQ(seen().verdict.says, "n1 serves no client of keyspace main: at http://a:1, it is closed.");
+}
+
+TEST_F(Diagnosis, ATrialThatIsRelayedToAnOlderReleaseProvesNothing) {
+  make(4);
+  of(4).port_problems = {{"main", "http://a:1", "another program answers there", true}};
+  EXPECT_THAT(kinds(), IsEmpty());
+  for (const std::uint64_t id : {1U, 2U, 3U}) of(id).tries_ports = true;
+  EXPECT_THAT(kinds(), ElementsAre("serves_nobody"));
+}
+
+TEST_F(Diagnosis, AReplicaIsStalledOnlyIfItLacksWhatOthersHadLongAgo) {
+  for (const std::uint64_t id : {1U, 2U, 3U}) main_at(id).applied_before = main_at(id).applied = 7;
+  main_at(1).committed = main_at(1).applied = 8;  // a write that is still on its way
+  EXPECT_THAT(kinds(), IsEmpty());
+  main_at(1).applied_before = main_at(2).applied = 8;
+  EXPECT_THAT(kinds(), ElementsAre("stalled"));
+  EXPECT_THAT(seen().verdict.says, HasSubstr("n3 does not advance"));
+}
+
+TEST_F(Diagnosis, AnOpenPortIsListedAndIsAWarningBesideAProtectedKeyspace) {
+  of(1).open_ports = {{"main", PortUse::clients, "http://a:1"}};
+  of(2).open_ports = {{"main", PortUse::clients, "http://b:1"}};
+  EXPECT_THAT(kinds(), IsEmpty());
+  EXPECT_THAT(seen().open_ports.at(0).urls, ElementsAre("http://a:1", "http://b:1"));
+  for (const std::uint64_t id : {1U, 2U, 3U}) {
+    of(id).replicas.push_back(main_at(id));
+    of(id).replicas.back().keyspace = "other";
+    of(id).replicas.back().has_login = true;
+  }
+  EXPECT_THAT(kinds(), ElementsAre("open_port"));
+  sight = {.keyspace = "other"};
+  EXPECT_THAT(seen().open_ports, IsEmpty());
+}
+
 TEST_F(Diagnosis, TheAskersOwnClockMayBeTheWrongOne) {
   survey.answers[NodeId(2)].ahead = survey.answers[NodeId(3)].ahead = 90s;
   EXPECT_EQ(seen().verdict.says, "The clock of n1 is 90.0 s behind the others.");

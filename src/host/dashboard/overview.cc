@@ -89,6 +89,8 @@ Replica put_together(const Replicas& replicas, const Reaches& reaches) {
     whole.reads += replica->reads;
     whole.committed = std::max(whole.committed, replica->committed);
     whole.elections = std::max(whole.elections, replica->elections);
+    whole.has_login = whole.has_login || replica->has_login;
+    whole.has_tls = whole.has_tls || replica->has_tls;
     if (whole.facts.empty()) whole.facts = replica->facts;  // a replica that serves nobody has none
     if (whole.shards.empty()) whole.shards = replica->shards;
     if (whole.quota == 0) std::tie(whole.bytes, whole.quota) = std::tie(replica->bytes, replica->quota);
@@ -115,12 +117,18 @@ KeyspaceView view_of(const Replicas& replicas, const Reaches& reaches, const Sig
   KeyspaceView view{.whole = put_together(replicas, reaches)};
   hide_keys(view.whole, sight);
   view.spare = -static_cast<std::int64_t>(std::max(view.whole.quorum, 1U));
+  std::uint64_t applied_before = 0;  // the most that any member had applied some seconds ago
+  for (const auto& [node, replica] : replicas)
+    applied_before = std::max(applied_before, replica->applied_before.value_or(0));
   for (const Seat& seat : view.whole.seats) {
     MemberView member{.node = seat.node, .votes = seat.votes, .reach = reach_of(reaches, seat.node)};
     if (const auto told = replicas.find(seat.node); told != replicas.end()) {
       member.lag = view.whole.committed - std::min(view.whole.committed, told->second->applied);
       member.rejoining = told->second->rejoining;
       member.url = told->second->url;
+      member.trouble = told->second->trouble;
+      member.stalled =
+          told->second->applied_before == told->second->applied && told->second->applied < applied_before;
     }
     if (seat.votes && member.reach != Reach::down && !member.rejoining) ++view.spare;
     view.members.push_back(std::move(member));
@@ -216,6 +224,21 @@ std::vector<Moment> moments_of(const Survey& survey, const std::set<NodeId>& nod
   return moments;
 }
 
+void add_ports(Overview& overview, const Survey& survey, const std::map<std::string, Replicas>& keyspaces) {
+  std::map<std::pair<PortUse, std::string>, std::set<std::string>> open;
+  for (const NodeView& node : overview.nodes) {
+    const auto answer = survey.answers.find(node.id);
+    if (answer == survey.answers.end()) continue;
+    overview.ports_untried += answer->second.report.ports_untried;
+    for (const OpenPort& port : answer->second.report.open_ports) {
+      if (port.keyspace.empty() || keyspaces.contains(port.keyspace))
+        open[{port.use, port.keyspace}].insert(port.url);
+    }
+  }
+  for (const auto& [which, urls] : open)
+    overview.open_ports.push_back({which.second, which.first, {urls.begin(), urls.end()}});
+}
+
 // What several nodes tell at about the same time is one event. What one node tells twice is two.
 std::vector<EventView> events_of(const Survey& survey, const std::set<NodeId>& nodes,
                                  const std::map<std::string, Replicas>& keyspaces, bool all) {
@@ -288,6 +311,7 @@ Overview overview_of(const Survey& survey, const Sight& sight) {
   overview.span = overview.step * slots_of(survey.span);
   overview.moments = moments_of(survey, nodes);
   overview.events = events_of(survey, nodes, replicas, sight.whole);
+  add_ports(overview, survey, replicas);
   diagnose(overview, survey);
 
   auto& keyspaces = overview.keyspaces;

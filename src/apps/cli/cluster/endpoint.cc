@@ -13,23 +13,32 @@ namespace {
 
 using client::Endpoint;
 
-// The client addresses of all started members, for --cluster.
-std::vector<Endpoint> members_endpoints(const Command& command) {
-  const auto response = expect(command.connect()->call(client::rpc::member_list, pb::MemberListRequest()));
-  std::vector<Endpoint> endpoints;
-  for (const auto& member : response.members()) {
-    for (const auto& url : member.clienturls()) {
-      for (auto& endpoint : command.endpoints(url)) endpoints.push_back(std::move(endpoint));
-    }
-  }
-  return endpoints;
-}
-
 struct Target {
   bool whole_cluster = false;
-  [[nodiscard]] std::vector<Endpoint> endpoints(const Command& command) const {
-    return whole_cluster ? members_endpoints(command) : command.endpoints();
+  bool incomplete = false;  // a member is left out, because nobody knows where its clients reach it
+
+  // For --cluster, the client addresses of all started members. Only etcd's model remembers those of members
+  // that are down.
+  [[nodiscard]] std::vector<Endpoint> endpoints(const Command& command) {
+    command.allow_any_model();
+    if (!whole_cluster) {
+      (void)command.credentials(command.endpoints());  // from any endpoint, since the first may hang
+      return command.endpoints();
+    }
+    const bool etcd = reach(command).has_etcd_api();
+    const auto response = expect(command.connect()->call(client::rpc::member_list, pb::MemberListRequest()));
+    std::vector<Endpoint> all;
+    for (const auto& member : response.members()) {
+      for (const auto& url : member.clienturls()) {
+        for (auto& endpoint : command.endpoints(url)) all.push_back(std::move(endpoint));
+      }
+      if (etcd || member.name().empty() || !member.clienturls().empty()) continue;
+      print_warning(fmt::format("member {} does not answer the other members", member.name()));
+      incomplete = true;
+    }
+    return all;
   }
+  [[nodiscard]] int exit_status(int of_those_asked) const { return incomplete ? kError : of_those_asked; }
 };
 
 // Asks each endpoint by itself. Those that fail are named on standard error; the status is then 1.
@@ -114,6 +123,13 @@ Health health_of(const Command& command, const Endpoint& endpoint) {
   request.set_key("health");
   const auto begin = client::Clock::now();
   const auto response = command.connect({endpoint})->call(client::rpc::range, request);
+  if (!response && response.error().code == client::Code::unimplemented) {  // another model
+    constexpr client::Rpc<quoratepb::PortHealthRequest, quoratepb::PortHealth> health_rpc{
+        "/quoratepb.Admin/Health", false};
+    const auto health = command.connect({endpoint})->call(health_rpc, quoratepb::PortHealthRequest());
+    const std::string problem = health ? health->problem() : health.error().message;
+    return {problem.empty(), client::Clock::now() - begin, problem};
+  }
   return {response.has_value() || response.error().code == client::Code::permission_denied,
           client::Clock::now() - begin, response ? "" : response.error().message};
 }
@@ -183,7 +199,8 @@ int show_hash(const Command& command, const std::vector<Endpoint>& endpoints, st
 // etcd moves leadership only when the leader itself is asked.
 std::optional<Endpoint> leader_endpoint(const Command& command, std::uint64_t& leader) {
   auto endpoints = command.endpoints();
-  for (auto& endpoint : members_endpoints(command)) endpoints.push_back(std::move(endpoint));
+  for (auto& endpoint : Target{.whole_cluster = true}.endpoints(command))
+    endpoints.push_back(std::move(endpoint));
   for (const auto& endpoint : endpoints) {
     const auto status = command.connect({endpoint})->call(client::rpc::status, pb::StatusRequest());
     if (!status || status->leader() != status->header().member_id()) continue;
@@ -205,10 +222,11 @@ int endpoint(std::vector<std::string> args) {
   Target target;
   std::int64_t revision = 0;
   auto& status_app = command.sub("status", "Show each server's version, size, leader, term and index.", [&] {
-    return show_status(command, target.endpoints(command), command.format());
+    return target.exit_status(show_status(command, target.endpoints(command), command.format()));
   });
-  auto& health_app = command.sub("health", "Check that each server reaches a quorum.",
-                                 [&] { return show_health(command, target.endpoints(command)); });
+  auto& health_app = command.sub("health", "Check that each server reaches a quorum.", [&] {
+    return target.exit_status(show_health(command, target.endpoints(command)));
+  });
   auto& hash_app = command.sub("hashkv", "Show a hash of each server's contents.",
                                [&] { return show_hash(command, target.endpoints(command), revision); });
   for (auto* app : {&status_app, &health_app, &hash_app})
@@ -224,12 +242,13 @@ int status(std::vector<std::string> args) {
   quorate status --json)");
   return command.run(std::move(args), [&]() -> int {
     if (!command.format_chosen()) {
-      const auto found = expect(survey(command));
+      const auto found = survey(command, reach(command));
       print(found.overview());
-      return found.all_answer() && found.missing_leader().empty() ? kOk : kError;
+      return found.serves() ? kOk : kError;
     }
     const Format format = command.format() == Format::simple ? Format::table : command.format();
-    return show_status(command, members_endpoints(command), format);
+    Target target{.whole_cluster = true};
+    return target.exit_status(show_status(command, target.endpoints(command), format));
   });
 }
 
@@ -288,6 +307,7 @@ int move_leader(std::vector<std::string> args) {
   std::string id;
   command.app().add_option("id", id, "the member to lead: its name, or its ID (hexadecimal)")->required();
   return command.run(std::move(args), [&] {
+    (void)reach(command);
     pb::MoveLeaderRequest request;
     request.set_targetid(find_member(command, id));
     std::uint64_t leader = 0;

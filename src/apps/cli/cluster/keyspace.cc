@@ -7,6 +7,7 @@
 #include "api/proto/keyspaces.pb.h"
 #include "cli/cluster/pool.h"
 #include "client/etcd.h"
+#include "command/operator.h"
 #include "command/text/printers.h"
 #include "command/text/text.h"
 #include "command/verbs.h"
@@ -27,8 +28,21 @@ std::vector<std::string> cells(const quoratepb::Keyspace& keyspace) {
           keyspace.leader() == 0 ? "none" : fmt::format("{:x}", keyspace.leader())};
 }
 
+// The port that runs the pool knows all keyspaces. Whoever is not let in there still sees the endpoint's own.
+std::unique_ptr<client::Client> connect_to_best_informed(const Command& command) {
+  Reached own = reach(command);
+  if (own.about.pool_url().empty()) return std::move(own.client);
+  try {
+    Reached pool = reach_pool(command);
+    if (pool.client->call(list_rpc, quoratepb::KeyspaceListRequest())) return std::move(pool.client);
+  } catch (const Failure&) {
+    return std::move(own.client);
+  }
+  return std::move(own.client);
+}
+
 int list_keyspaces(Command& command) {
-  const auto cluster = command.connect();
+  const auto cluster = connect_to_best_informed(command);
   if (const auto pool = look_at_pool(*cluster)) return list_pool_keyspaces(command, *pool);
   const auto response = expect(cluster->call(list_rpc, quoratepb::KeyspaceListRequest()));
   if (command.format() == Format::json) {
@@ -46,7 +60,7 @@ int list_keyspaces(Command& command) {
 }
 
 int show_keyspace(Command& command, const std::string& name) {
-  const auto cluster = command.connect();
+  const auto cluster = connect_to_best_informed(command);
   if (const auto pool = look_at_pool(*cluster, name); pool && !pool->keyspaces().empty()) {
     const auto& keyspace = pool->keyspaces(0);
     print(command.format() == Format::json ? json(keyspace) + "\n" : describe_pool_keyspace(*pool, keyspace));
@@ -94,8 +108,10 @@ int set_keyspace(Command& command, const quoratepb::PoolAmend& amend) {
   const bool places = amend.replicas() != 0 || amend.pin() != quoratepb::PoolAmend::AS_IT_IS;
   if (!places && protocol.empty())
     throw Failure{kBadArguments, "say what to set: --protocol, --replicas, --pinned or --movable"};
-  const auto cluster = command.connect();
-  if (places || look_at_pool(*cluster, name)) return amend_pool_keyspace(command, amend);
+  if (places || look_at_pool(*connect_to_best_informed(command), name))
+    return amend_pool_keyspace(command, amend);
+  Reached own = reach(command);
+  const auto cluster = own.about.keyspace() == name ? std::move(own.client) : connect_to_pool(command);
   if (const auto warning = lost_tolerance(*cluster, name, protocol); !warning.empty()) print_warning(warning);
   quoratepb::SetProtocolRequest request;
   request.set_keyspace(name);

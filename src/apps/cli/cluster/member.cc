@@ -4,12 +4,21 @@
 
 #include "cli/cluster/survey.h"
 #include "client/etcd.h"
+#include "command/operator.h"
 #include "command/text/printers.h"
 #include "command/text/text.h"
 #include "command/verbs.h"
 
 namespace quorate::cli {
 namespace {
+
+// etcd's API wants a token of its own, and checks the login when it gives that.
+std::unique_ptr<client::Client> connect_for_members(const Command& command, Reached reached) {
+  return reached.has_etcd_api() ? command.connect() : std::move(reached.client);
+}
+std::unique_ptr<client::Client> connect_for_members(const Command& command) {
+  return connect_for_members(command, reach(command));
+}
 
 std::string joined(const google::protobuf::RepeatedPtrField<std::string>& urls) {
   std::string out;
@@ -34,9 +43,10 @@ std::string member_fields(const pb::Member& member) {
 }
 
 int list_members(Command& command) {
+  const auto cluster = connect_for_members(command);
   pb::MemberListRequest request;
   request.set_linearizable(true);
-  const auto response = expect(command.connect()->call(client::rpc::member_list, request));
+  const auto response = expect(cluster->call(client::rpc::member_list, request));
   std::string out;
   Table table({"ID", "STATUS", "NAME", "PEER ADDRS", "CLIENT ADDRS", "IS LEARNER"});
   switch (command.format()) {
@@ -98,40 +108,58 @@ std::string new_member_environment(const pb::MemberAddResponse& response, const 
       name, cluster, joined(response.member().peerurls()));
 }
 
+std::string new_member_file(const pb::MemberAddResponse& response, const std::string& name) {
+  std::vector<std::string> peers;
+  for (const auto& member : response.members()) {
+    if (member.id() != response.member().id() && !member.peerurls().empty())
+      peers.push_back(fmt::format("\"{}={}\"", member.id(), member.peerurls(0)));
+  }
+  return fmt::format(
+      "\nStart it with the other members' [[keyspace]], and these lines in its [node]:\n"
+      "name = {}\njoin = true\nlisten = \"{}\"\npeers = [{}]",
+      quote(name), joined(response.member().peerurls()), fmt::join(peers, ", "));
+}
+
 int add(Command& command, const std::string& name, const std::vector<std::string>& urls, bool learner) {
   pb::MemberAddRequest request;
   for (const auto& url : split_urls(urls)) request.add_peerurls(url);
   request.set_islearner(learner);
-  const auto response = expect(command.connect()->call(client::rpc::member_add, request));
+  Reached reached = reach(command);
+  const bool etcd = reached.has_etcd_api();
+  const auto response =
+      expect(connect_for_members(command, std::move(reached))->call(client::rpc::member_add, request));
   return changed(command, response,
                  fmt::format("Member {:16x} added to cluster {}\n", response.member().id(),
                              cluster_of(response.header())) +
-                     new_member_environment(response, name));
+                     (etcd ? new_member_environment(response, name) : new_member_file(response, name)));
 }
 
 int remove(Command& command, const std::string& id) {
+  const auto cluster = connect_for_members(command);
   pb::MemberRemoveRequest request;
   request.set_id(find_member(command, id));
-  const auto response = expect(command.connect()->call(client::rpc::member_remove, request));
+  const auto response = expect(cluster->call(client::rpc::member_remove, request));
   return changed(
       command, response,
       fmt::format("Member {:16x} removed from cluster {}", request.id(), cluster_of(response.header())));
 }
 
 int update(Command& command, const std::string& id, const std::vector<std::string>& urls) {
+  const auto cluster = connect_for_members(command);
   pb::MemberUpdateRequest request;
   request.set_id(find_member(command, id));
   for (const auto& url : split_urls(urls)) request.add_peerurls(url);
-  const auto response = expect(command.connect()->call(client::rpc::member_update, request));
+  const auto response = expect(cluster->call(client::rpc::member_update, request));
   return changed(
       command, response,
       fmt::format("Member {:16x} updated in cluster {}", request.id(), cluster_of(response.header())));
 }
 
 int promote(Command& command, const std::string& id) {
+  const auto cluster = connect_for_members(command);
   pb::MemberPromoteRequest request;
   request.set_id(find_member(command, id));
-  const auto response = expect(command.connect()->call(client::rpc::member_promote, request));
+  const auto response = expect(cluster->call(client::rpc::member_promote, request));
   return changed(
       command, response,
       fmt::format("Member {:16x} promoted in cluster {}", request.id(), cluster_of(response.header())));

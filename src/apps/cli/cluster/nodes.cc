@@ -16,7 +16,7 @@ using ChangeRequest = quoratepb::PoolChangeRequest;
 
 // To look must change nothing, so this founds no pool.
 int list_nodes(const Command& command) {
-  const auto cluster = command.connect();
+  const auto cluster = connect_to_pool(command);
   PoolState pool = survey_pool(*cluster);
   if (!pool.founded()) {
     const auto listed = expect(cluster->call(client::rpc::member_list, pb::MemberListRequest()));

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "client/etcd.h"
+#include "command/operator.h"
 #include "command/text/text.h"
 
 namespace quorate::cli {
@@ -24,6 +25,16 @@ std::expected<PoolState, client::Status> ask_for_survey(client::Client& cluster,
 
 }  // namespace
 
+std::unique_ptr<client::Client> connect_to_pool(const Command& command) {
+  Reached pool = reach_pool(command);
+  if (const client::Endpoint& port = pool.client->endpoint(); port.text != command.endpoints().front().text) {
+    command.explain_failures("The endpoint does not run the pool, so keyspace '" + pool.about.keyspace() +
+                             "' was asked, at " + port.text + ".");
+    command.prefer({port});
+  }
+  return std::move(pool.client);
+}
+
 std::optional<PoolState> look_at_pool(client::Client& cluster, const std::string& keyspace) {
   auto pool = ask_for_survey(cluster, keyspace);
   if (!pool && pool.error().code == client::Code::unavailable) throw Failure{kError, pool.error().message};
@@ -39,9 +50,8 @@ PoolState survey_pool(client::Client& cluster, bool for_backup) {
 // The server takes longer than usual to give up, and then says why.
 quoratepb::PoolChangeResponse change_pool(const Command& command,
                                           const quoratepb::PoolChangeRequest& request) {
-  client::Options options = command.options(command.endpoints());
+  client::Options options = connect_to_pool(command)->options();
   options.command_timeout = std::max<std::chrono::nanoseconds>(command.patience(), std::chrono::seconds(30));
-  options.metadata = command.credentials(options.endpoints);
   return expect(client::Client(std::move(options)).call(change_rpc, request));
 }
 
@@ -50,7 +60,12 @@ PoolState await_pool(const Command& command, const std::string& keyspace,
                      std::optional<std::chrono::nanoseconds> limit) {
   using Clock = std::chrono::steady_clock;
   const auto begun = Clock::now();
-  const auto cluster = command.connect();
+  std::unique_ptr<client::Client> cluster;
+  try {
+    cluster = connect_to_pool(command);
+  } catch (const Failure&) {
+    cluster = command.connect();  // the change may have stopped the endpoint for a moment
+  }
   std::string told;
   for (auto answered = begun;; std::this_thread::sleep_for(
            std::chrono::milliseconds(Clock::now() - begun < std::chrono::seconds(2) ? 30 : 300))) {

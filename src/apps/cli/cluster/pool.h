@@ -12,6 +12,9 @@ namespace quorate::cli {
 
 using PoolState = quoratepb::PoolSurveyResponse;
 
+// Connects to the port that runs the pool, and points later connections of `command` there. Throws Failure.
+[[nodiscard]] std::unique_ptr<client::Client> connect_to_pool(const Command& command);
+
 // Nothing where the cluster has no pool, or this endpoint or user may not see it.
 [[nodiscard]] std::optional<PoolState> look_at_pool(client::Client& cluster,
                                                     const std::string& keyspace = {});

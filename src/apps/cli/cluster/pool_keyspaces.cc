@@ -64,7 +64,7 @@ void confirm_drop(const std::string& name) {
 }
 
 int drop_keyspace(const Command& command, const std::string& name, bool sure) {
-  const auto pool = look_at_pool(*command.connect(), name);
+  const auto pool = look_at_pool(*connect_to_pool(command), name);
   // The server tells why any other can not be dropped.
   const bool refused = pool && (pool->keyspaces().empty() || pool->keyspaces(0).from_file());
   if (!sure && !refused) confirm_drop(name);

@@ -59,23 +59,24 @@ void ask_given(const Command& command, std::vector<Surveyed>& members) {
   }
 }
 
-std::string state_of(const Surveyed& one) {
-  if (!one.endpoint) return "not started";
+std::string state_of(const Surveyed& one, const Survey& all) {
+  if (!one.endpoint && all.title.empty()) return "not started";
   if (!one.status) return "no answer";
   if (one.member.islearner()) return "learner";
+  if (!all.has_leaders) return "member";
   return one.status->leader() == one.member.id() ? "leader" : "follower";
 }
 
 // A table, or a list if long names and addresses make the table too wide.
-std::string member_lines(const std::vector<Surveyed>& members) {
+std::string member_lines(const Survey& all) {
   Table table({"NAME", "STATE", "DB SIZE", "APPLIED", "ENDPOINT"});
   std::string list;
-  for (const auto& one : members) {
+  for (const auto& one : all.members) {
     const std::string where = one.endpoint ? one.endpoint->text : "";
     const std::string size = one.status ? human_bytes(static_cast<std::uint64_t>(one.status->dbsize())) : "";
     const std::string applied = one.status ? std::to_string(one.status->raftappliedindex()) : "";
-    table.row({called(one.member), state_of(one), size, applied, where});
-    list += fmt::format("{}: {}", called(one.member), state_of(one));
+    table.row({called(one.member), state_of(one, all), size, applied, where});
+    list += fmt::format("{}: {}", called(one.member), state_of(one, all));
     if (one.status) list += fmt::format(", {}, applied {}", size, applied);
     list += one.endpoint ? "\n  " + where + "\n" : "\n";
   }
@@ -92,6 +93,27 @@ std::string versions(const std::vector<Surveyed>& members) {
   return fmt::format("{}", fmt::join(all, " and "));
 }
 
+std::expected<Survey, client::Status> survey_by_node(const Command& command, const Reached& reached) {
+  constexpr client::Rpc<quoratepb::KeyspaceStatusRequest, quoratepb::KeyspaceStatus> status_rpc{
+      "/quoratepb.Admin/Status", true};
+  const auto told = reached.client->call(status_rpc, quoratepb::KeyspaceStatusRequest());
+  if (!told) return std::unexpected(told.error());
+  Survey found{std::vector<Surveyed>()};
+  found.title = fmt::format("keyspace {}, {} under {}", reached.about.keyspace(), reached.about.model(),
+                            reached.about.protocol());
+  found.has_leaders = told->has_leaders();
+  found.quorum = told->quorum();
+  for (const auto& each : told->members()) {
+    Surveyed one{.member = each.member(), .endpoint = {}, .status = {}, .error = each.error()};
+    if (each.has_status()) one.status = each.status();
+    for (const auto& url : each.member().clienturls()) {
+      if (client::parse_endpoint(url)) one.endpoint = command.endpoints(url).front();
+    }
+    found.members.push_back(std::move(one));
+  }
+  return found;
+}
+
 }  // namespace
 
 const Surveyed* Survey::leader() const {
@@ -103,7 +125,7 @@ const Surveyed* Survey::leader() const {
 
 std::string Survey::missing_leader() const {
   const auto knows_one = [](const Surveyed& one) { return one.status && one.status->leader() != 0; };
-  if (std::ranges::any_of(members, knows_one)) return {};
+  if (!has_leaders || std::ranges::any_of(members, knows_one)) return {};
   std::size_t voters = 0;
   std::vector<std::string> silent;
   for (const auto& one : members) {
@@ -112,7 +134,7 @@ std::string Survey::missing_leader() const {
     if (!one.status) silent.push_back(called(one.member));
   }
   const std::size_t answering = voters - silent.size();
-  const std::size_t needed = voters / 2 + 1;
+  const std::size_t needed = quorum != 0 ? quorum : voters / 2 + 1;
   const std::string count =
       fmt::format("no leader: {} of {} members answer{}", answering, voters, answering == 1 ? "s" : "");
   if (answering >= needed)
@@ -126,6 +148,13 @@ bool Survey::all_answer() const {
   return std::ranges::all_of(members, [](const Surveyed& one) { return one.status || !one.endpoint; });
 }
 
+bool Survey::serves() const {
+  if (title.empty()) return all_answer() && missing_leader().empty();
+  return std::ranges::all_of(members, [](const Surveyed& one) {
+    return one.status ? one.status->errors().empty() : one.member.islearner();
+  });
+}
+
 std::string Survey::overview() const {
   std::string complaints;
   std::int64_t revision = 0;
@@ -133,7 +162,7 @@ std::string Survey::overview() const {
   for (const auto& one : members) {
     const std::string name = called(one.member);
     if (!one.status) {
-      if (one.endpoint) complaints += fmt::format("{}: {}\n", name, one.error);
+      if (one.endpoint || !title.empty()) complaints += fmt::format("{}: {}\n", name, one.error);
       continue;
     }
     revision = std::max(revision, one.status->header().revision());
@@ -143,17 +172,25 @@ std::string Survey::overview() const {
   const Surveyed* leads = leader();
   const std::string no_leader = missing_leader();
   if (!no_leader.empty()) complaints += "The cluster has " + no_leader + "\n";
-  const std::string heading =
-      fmt::format("{}, term {}, revision {}, version {}\n",
-                  leads == nullptr ? std::string("no leader found") : "leader " + called(leads->member), term,
-                  revision, versions(members));
-  return wrap_lines(heading, overview_columns) + member_lines(members) +
+  std::string heading = title.empty() ? "" : title + "\n";
+  if (has_leaders) {
+    heading += fmt::format("{}, term {}, ",
+                           leads == nullptr ? "no leader found" : "leader " + called(leads->member), term);
+  }
+  if (title.empty()) heading += fmt::format("revision {}, ", revision);
+  heading += fmt::format("version {}\n", versions(members));
+  return wrap_lines(heading, overview_columns) + member_lines(*this) +
          wrap_lines(complaints, overview_columns);
 }
 
 std::expected<Survey, client::Status> survey(const Command& command) {
-  const auto known = command.connect(command.endpoints(), moment)
-                         ->call(client::rpc::member_list, etcdserverpb::MemberListRequest());
+  std::expected<etcdserverpb::MemberListResponse, client::Status> known;
+  (void)command.credentials(command.endpoints());  // from any endpoint, and not only from the first
+  for (const auto& endpoint : command.endpoints()) {
+    known = command.connect({endpoint}, moment)
+                ->call(client::rpc::member_list, etcdserverpb::MemberListRequest());
+    if (known) break;
+  }
   if (!known) return std::unexpected(known.error());
   std::vector<Surveyed> all;
   for (const auto& member : known->members()) {
@@ -163,6 +200,18 @@ std::expected<Survey, client::Status> survey(const Command& command) {
   const auto silent = [](const Surveyed& one) { return !one.status; };
   if (std::ranges::any_of(all, silent)) ask_given(command, all);
   return Survey(std::move(all));
+}
+
+Survey survey(const Command& command, const Reached& reached) {
+  if (!reached.has_etcd_api()) return expect(survey_by_node(command, reached));
+  try {
+    return expect(survey(command));
+  } catch (const Failure&) {
+    // etcd's login needs a quorum, and that of the admin service does not.
+    if (!reached.has_admin) throw;
+    if (auto found = survey_by_node(command, reached)) return *std::move(found);
+    throw;
+  }
 }
 
 std::string called(const etcdserverpb::Member& member) {

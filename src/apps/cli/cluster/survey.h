@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "api/proto/rpc.pb.h"
-#include "command/command.h"
+#include "command/operator.h"
 
 namespace quorate::cli {
 
@@ -30,11 +30,20 @@ class Survey {
   [[nodiscard]] std::string overview() const;
   [[nodiscard]] bool all_answer() const;  // of those that have started
 
+  [[nodiscard]] bool serves() const;  // all answer, and the keyspace has what it needs to serve clients
+
   std::vector<Surveyed> members;
+  // These are set where a node has asked the members over its links, which works for every model.
+  std::string title;  // "keyspace NAME, MODEL under PROTOCOL"
+  bool has_leaders = true;
+  std::size_t quorum = 0;  // 0: a majority
 };
 
 // Asks each for a moment only. The error: nobody could tell who the members are.
 [[nodiscard]] std::expected<Survey, client::Status> survey(const Command& command);
+
+// For `quorate status`: at the port of any model. Throws Failure.
+[[nodiscard]] Survey survey(const Command& command, const Reached& reached);
 
 // The ID of the member that somebody means who typed its name, or its ID in hexadecimal. The error says who
 // there is.

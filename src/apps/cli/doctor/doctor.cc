@@ -8,7 +8,6 @@
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
-#include "cli/dev/dev_plan.h"
 #include "command/command.h"
 #include "command/new_file.h"
 #include "command/text/text.h"
@@ -22,7 +21,8 @@ const char* const doctor_notes =
 They may be of any model. docs/guide/dashboard.md lists what it looks for.
 
 EXIT STATUS
-  0 healthy   1 it has found something   2 no node answers, or the login is refused
+  0 healthy; 1 it has found something; 2 no node answers, or the login is refused;
+  6 the bundle or the output cannot be written; 128 wrong arguments.
 
 EXAMPLES
   quorate doctor
@@ -34,23 +34,17 @@ struct Examined {
   boost::json::value overview;
   std::ptrdiff_t answering = 0;
   bool healthy = false;
+  bool ports_untried = false;
 };
 
 std::string field_of(const boost::json::value& object, std::string_view name) {
   return printable(object.at(name).as_string());
 }
 
-// Of the cluster that `quorate dev` runs.
-std::string local_model() {
-  const std::string last = remembered_cluster();
-  const auto plan =
-      read_cluster_file(is_running("data") || last.empty() || !is_running(last) ? "data" : last);
-  return plan && !plan->nodes.empty() ? plan->model : "etcd";
-}
-
 class Examination {
  public:
   Examination(const Command& command, const std::string& token) : command_(command) {
+    command.allow_any_model();
     std::string login = command.user_and_password();
     if (!login.empty() && !token.empty())
       throw Failure{kBadArguments, "--user and --token do not go together"};
@@ -62,7 +56,7 @@ class Examination {
   Examined best(const std::string& question) {
     std::optional<Examined> found;
     std::string reasons;
-    for (auto& endpoint : command_.endpoints_of(local_model())) {
+    for (auto& endpoint : command_.endpoints()) {
       const HttpServer server(std::move(endpoint));
       auto one = ask(server, question);
       if (!one) {
@@ -104,6 +98,8 @@ class Examination {
         return field_of(node, "reach") == "answers";
       });
       one.healthy = field_of(one.overview.at("verdict"), "level") == "fine";
+      const auto* untried = one.overview.as_object().if_contains("ports_untried");  // absent before 0.4
+      one.ports_untried = untried != nullptr && untried->to_number<std::uint64_t>() != 0;
       return one;
     } catch (const std::exception&) {
       return std::unexpected("its answer is no diagnosis");
@@ -113,6 +109,19 @@ class Examination {
   const Command& command_;
   std::string login_;
 };
+
+std::string open_ports_text(const boost::json::value& overview) {
+  const auto* all = overview.as_object().if_contains("open_ports");  // absent before 0.4
+  if (all == nullptr || all->as_array().empty()) return {};
+  std::string out = "\nThese ports are open to anybody who can connect:\n";
+  for (const auto& ports : all->as_array()) {
+    const std::string keyspace = field_of(ports, "keyspace");
+    out += "  " + field_of(ports, "use") + (keyspace.empty() ? "" : " of keyspace " + keyspace) + ":";
+    for (const auto& url : ports.at("urls").as_array()) out += " " + printable(url.as_string());
+    out += "\n";
+  }
+  return out;
+}
 
 std::string diagnosis_text(const boost::json::value& overview) {
   const auto& verdict = overview.at("verdict");
@@ -126,6 +135,7 @@ std::string diagnosis_text(const boost::json::value& overview) {
       out += fmt::format("{:<9} And {} more like it.\n", "", more);
     out += fmt::format("{:<9} {}\n", "  next", field_of(finding, "next"));
   }
+  out += open_ports_text(overview);
   std::string self;
   Table nodes({"node", "state", "replicas", "leads", "writes/s", "log flush", "free"});
   for (const auto& node : overview.at("nodes").as_array()) {
@@ -155,7 +165,12 @@ int doctor(std::vector<std::string> args) {
       ->envname("QUORATE_TOKEN");
   return command.run(std::move(args), [&]() -> int {
     Examination examination(command, token);
-    const Examined found = examination.best("{}");
+    Examined found = examination.best("{}");
+    // A port that keeps its clients waiting fails its trial only after some seconds.
+    for (int asked = 0; found.healthy && found.ports_untried && asked < 8; ++asked) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(600));
+      found = examination.best("{}");
+    }
     try {
       print(command.format() == Format::json ? found.text + "\n" : diagnosis_text(found.overview));
     } catch (const std::exception&) {

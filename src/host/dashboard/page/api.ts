@@ -70,6 +70,7 @@ export interface Overview {
   moments: Moment[];
   events: { event: { at: number; level: Level; kind: string; keyspace: string; says: string }; seen_by: string[] }[];
   dev: Process[];
+  open_ports: { keyspace: string; use: 'clients' | 'metrics' | 'peers'; urls: string[] }[];
 }
 
 export interface Session {
@@ -85,6 +86,7 @@ export interface Session {
 export interface Item {
   found: boolean;
   editable: boolean;
+  deletable: boolean;
   stamp: string;
   facts: Fact[];
   versions: Version[];

@@ -30,6 +30,9 @@ function draw(): void {
   view?.draw();
   const level = overview?.verdict.level ?? 'fine';
   document.title = `${level === 'fine' ? '' : `(${level}) `}${session.keyspace} · Quorate`;
+  // The first screen has the verdict as its headline. The others would look as if all were well.
+  const grave = overview !== undefined && level === 'critical' && name !== 'health';
+  update(place('alarm'), grave && `${overview.verdict.says} `, grave && html('a', { href: '#health' }, 'See Health'));
   update(
     place('where'),
     html('span', {}, html('b', {}, session.keyspace), overview && ` at ${namer(overview)(overview.self)}`),

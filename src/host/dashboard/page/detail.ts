@@ -44,13 +44,12 @@ export class Detail {
     const steps = versions.slice(1).map((before, at) => html('li', {}, html('small', {}, versions[at]!.label), difference(before, versions[at]!)));
     // A text area would change binary data, and the ends of lines.
     const typable = value !== undefined && !/[\r\0]/.test(value);
-    const changes = item.found && item.editable;
     return [
       html(
         'div',
         { class: 'between' },
         html('h3', {}, oneLine(this.key)),
-        changes && html('div', { class: 'tools' }, typable && button('Edit', () => this.edit(this.key, value, item.stamp)), button('Delete', () => this.confirm(item.stamp))),
+        item.deletable && html('div', { class: 'tools' }, item.editable && typable && button('Edit', () => this.edit(this.key, value, item.stamp)), button('Delete', () => this.confirm(item.stamp))),
       ),
       !item.found && empty('It is not there.'),
       facts([...(now ? [{ name: 'size', value: size(now.size) }] : []), ...item.facts]),

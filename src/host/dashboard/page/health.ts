@@ -4,7 +4,7 @@ import type { Finding, Overview } from './api';
 import { Chart } from './chart';
 import { DevButtons } from './dev';
 import { map } from './map';
-import { button, card, choice, empty, namer, sign, update, type Shared, type View } from './parts';
+import { button, card, choice, empty, facts, namer, sign, update, type Shared, type View } from './parts';
 import { keyspaceTable, nodeTable, roundTrips } from './tables';
 import { clock, count, time } from './text';
 
@@ -66,7 +66,7 @@ export class Health implements View {
     );
     update(
       this.below,
-      html('div', {}, card('Nodes', 'nodes', ...this.some('nodes', troubledFirst, nodeTable)), overview.nodes.length > 1 && card('Round trips', 'trips', ...roundTrips(overview))),
+      html('div', {}, card('Nodes', 'nodes', ...this.some('nodes', troubledFirst, nodeTable)), overview.nodes.length > 1 && card('Round trips', 'trips', ...roundTrips(overview)), overview.open_ports.length > 0 && card('Open to anybody', 'open', ...this.some('open', overview.open_ports, openPorts))),
       card('Timeline', 'events', ...this.some('events', overview.events, (rows) => timeline(overview, rows))),
     );
   }
@@ -91,6 +91,10 @@ function verdict({ verdict, findings }: Overview): Child[] {
     others.length > 0 &&
       html('ul', { class: 'findings' }, ...others.map((each) => html('li', {}, sign(each.level), html('p', {}, says(each), ' ', html('span', { class: 'soft' }, ...withCode(each.next)))))),
   ];
+}
+
+function openPorts(all: Overview['open_ports']): HTMLElement {
+  return html('div', {}, facts(all.map((each) => ({ name: each.keyspace ? `${each.use} of ${each.keyspace}` : each.use, value: each.urls.join(' ') }))));
 }
 
 function withCode(text: string): Child[] {

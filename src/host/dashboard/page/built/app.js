@@ -21,7 +21,7 @@
     return found;
   }
 
-  // ../../dashboard/page/text.ts
+  // ../../../host/dashboard/page/text.ts
   function visible(text) {
     return text.replace(/[\x00-\x08\x0b-\x1f\x7f-\x9f\u061c\u200b\u200e\u200f\u2028-\u202e\u2066-\u2069\ufeff]/g, (each) => {
       const code = each.charCodeAt(0);
@@ -65,7 +65,7 @@
     return new Date(at).toLocaleTimeString("en-GB");
   }
 
-  // ../../dashboard/page/api.ts
+  // ../../../host/dashboard/page/api.ts
   var Refused = class extends Error {
     constructor(status, why2) {
       super(why2);
@@ -106,7 +106,7 @@ ${secret}`);
     return error instanceof Error ? error.message : String(error);
   }
 
-  // ../../dashboard/page/difference.ts
+  // ../../../host/dashboard/page/difference.ts
   function readable(version) {
     const text = shown(version.value, atob(version.value).length < version.size);
     try {
@@ -151,7 +151,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
     return html("pre", { class: "difference" }, ...kept.slice(0, 400), kept.length > 400 && html("span", { class: "soft" }, `${kept.length - 400} more lines`));
   }
 
-  // ../../dashboard/page/parts.ts
+  // ../../../host/dashboard/page/parts.ts
   function update(parent, ...children) {
     const wanted = children.filter((each) => !!each).map((each) => typeof each === "string" ? new Text(each) : each);
     wanted.forEach((fresh, at) => {
@@ -211,7 +211,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
     return (id) => names.get(id) ?? id;
   }
 
-  // ../../dashboard/page/detail.ts
+  // ../../../host/dashboard/page/detail.ts
   var Detail = class {
     constructor(changed) {
       this.changed = changed;
@@ -250,13 +250,12 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
       const versions = item.versions.length > 1 ? item.versions : this.seen;
       const steps = versions.slice(1).map((before, at) => html("li", {}, html("small", {}, versions[at].label), difference(before, versions[at])));
       const typable = value !== void 0 && !/[\r\0]/.test(value);
-      const changes = item.found && item.editable;
       return [
         html(
           "div",
           { class: "between" },
           html("h3", {}, oneLine(this.key)),
-          changes && html("div", { class: "tools" }, typable && button("Edit", () => this.edit(this.key, value, item.stamp)), button("Delete", () => this.confirm(item.stamp)))
+          item.deletable && html("div", { class: "tools" }, item.editable && typable && button("Edit", () => this.edit(this.key, value, item.stamp)), button("Delete", () => this.confirm(item.stamp)))
         ),
         !item.found && empty("It is not there."),
         facts([...now ? [{ name: "size", value: size(now.size) }] : [], ...item.facts]),
@@ -303,7 +302,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
     }
   };
 
-  // ../../dashboard/page/data.ts
+  // ../../../host/dashboard/page/data.ts
   var enough = 50;
   var mostCalls = 25;
   var Data = class {
@@ -479,7 +478,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
     }
   }
 
-  // ../../dashboard/page/chart.ts
+  // ../../../host/dashboard/page/chart.ts
   var [height, top, bottom] = [116, 16, 22];
   var Chart = class {
     // a time; else the latest
@@ -562,7 +561,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
     return power * ([1, 1.5, 2, 3, 5].find((each) => each * power >= value) ?? 10);
   }
 
-  // ../../dashboard/page/dev.ts
+  // ../../../host/dashboard/page/dev.ts
   var DevButtons = class {
     constructor(shared2) {
       this.shared = shared2;
@@ -607,7 +606,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
     }
   };
 
-  // ../../dashboard/page/map.ts
+  // ../../../host/dashboard/page/map.ts
   var [width, height2] = [340, 230];
   var golden = Math.PI * (3 - Math.sqrt(5));
   var states = { answers: "up", silent: "silent", beyond: "cut off from here", down: "down" };
@@ -654,7 +653,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
     return svg("svg", { viewBox: `0 0 ${width} ${height2}`, class: crowded ? "crowd" : "", role: "img", "aria-label": `${up} of ${nodes.length} nodes are up` }, ...links, ...bodies);
   }
 
-  // ../../dashboard/page/tables.ts
+  // ../../../host/dashboard/page/tables.ts
   var levels = { answers: "fine", silent: "warning", beyond: "warning", down: "critical" };
   function keyspaceTable(overview, keyspaces, own) {
     const name = namer(overview);
@@ -718,7 +717,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
     return [html("div", { class: "heat" }, picture, words)];
   }
 
-  // ../../dashboard/page/health.ts
+  // ../../../host/dashboard/page/health.ts
   var headlines = { fine: "Healthy", note: "Healthy", warning: "Needs attention", critical: "Not healthy" };
   var few = 8;
   var Health = class {
@@ -776,7 +775,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
       );
       update(
         this.below,
-        html("div", {}, card("Nodes", "nodes", ...this.some("nodes", troubledFirst, nodeTable)), overview.nodes.length > 1 && card("Round trips", "trips", ...roundTrips(overview))),
+        html("div", {}, card("Nodes", "nodes", ...this.some("nodes", troubledFirst, nodeTable)), overview.nodes.length > 1 && card("Round trips", "trips", ...roundTrips(overview)), overview.open_ports.length > 0 && card("Open to anybody", "open", ...this.some("open", overview.open_ports, openPorts))),
         card("Timeline", "events", ...this.some("events", overview.events, (rows) => timeline(overview, rows)))
       );
     }
@@ -799,6 +798,9 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
       others.length > 0 && html("ul", { class: "findings" }, ...others.map((each) => html("li", {}, sign(each.level), html("p", {}, says(each), " ", html("span", { class: "soft" }, ...withCode(each.next))))))
     ];
   }
+  function openPorts(all) {
+    return html("div", {}, facts(all.map((each) => ({ name: each.keyspace ? `${each.use} of ${each.keyspace}` : each.use, value: each.urls.join(" ") }))));
+  }
   function withCode(text) {
     return text.split(/`(quorate [a-z ]+)`/).map((part, at) => at % 2 === 0 ? part : html("code", {}, part));
   }
@@ -813,7 +815,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
     return html("ol", {}, ...lines);
   }
 
-  // ../../dashboard/page/login.ts
+  // ../../../host/dashboard/page/login.ts
   function loginForm(session, enter2) {
     const name = html("input", { autocomplete: "username", autocapitalize: "off" });
     const secret = html("input", { type: "password", autocomplete: "current-password" });
@@ -838,7 +840,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
     return form;
   }
 
-  // ../../dashboard/page/messages.ts
+  // ../../../host/dashboard/page/messages.ts
   var untilLinkedAgain = 4e3;
   var Messages = class {
     constructor(shared2) {
@@ -904,7 +906,7 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
     }
   };
 
-  // ../../dashboard/page/app.ts
+  // ../../../host/dashboard/page/app.ts
   var shared = {
     session: { keyspace: "", asks: "nothing", admitted: false, name: "", shelves: [], dev: false, protocols: [] },
     span: "minutes",
@@ -927,6 +929,8 @@ ${"  ".repeat(Math.min(depth += by, 20))}`;
     view?.draw();
     const level = overview?.verdict.level ?? "fine";
     document.title = `${level === "fine" ? "" : `(${level}) `}${session.keyspace} · Quorate`;
+    const grave = overview !== void 0 && level === "critical" && name !== "health";
+    update(place("alarm"), grave && `${overview.verdict.says} `, grave && html("a", { href: "#health" }, "See Health"));
     update(
       place("where"),
       html("span", {}, html("b", {}, session.keyspace), overview && ` at ${namer(overview)(overview.self)}`),

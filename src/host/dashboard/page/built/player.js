@@ -1841,7 +1841,7 @@
     player.show(news ?? run.failure?.moment ?? (run.directed ? void 0 : first?.opens) ?? started);
   }
 
-  // ../../dashboard/page/player.ts
+  // ../../../host/dashboard/page/player.ts
   addEventListener("message", function take(event) {
     if (event.origin !== location.origin || event.source !== parent) return;
     removeEventListener("message", take);
