@@ -7,10 +7,10 @@
 
 #include <spdlog/spdlog.h>
 
+#include "admin/prometheus.h"
 #include "command/command.h"
 #include "consul/api/checks/fetch.h"
 #include "core/one_line.h"
-#include "etcd/api/metrics.h"
 #include "etcd/api/pages.h"
 #include "http/listener.h"
 #include "net/address.h"
@@ -51,11 +51,11 @@ class BoardPages final : public http::Handler {
   [[nodiscard]] std::string metrics() const {
     Page page = board_.has_replica ? own_page(spec_, "/metrics") : Page();
     if (page.status != 200) page.text.clear();
-    api::etcd::write_metric(page.text, "quorate_pod_ready", "gauge", "1 if the pod takes clients.",
-                            board_.awaited().empty() ? 1.0 : 0.0);
-    api::etcd::write_metric(page.text, "quorate_pod_tended", "gauge",
-                            "0 if the pod can not follow its StatefulSet or its settings. Its log tells why.",
-                            board_.tended ? 1.0 : 0.0);
+    admin::write_metric(page.text, "quorate_pod_ready", "gauge", "1 if the pod takes clients.",
+                        board_.awaited().empty() ? 1.0 : 0.0);
+    admin::write_metric(page.text, "quorate_pod_tended", "gauge",
+                        "0 if the pod can not follow its StatefulSet or its settings. Its log tells why.",
+                        board_.tended ? 1.0 : 0.0);
     return std::move(page.text);
   }
 

@@ -45,7 +45,7 @@ void read_only_variables_with(const std::string& prefix, Command& command) {
 }
 
 // A mistyped address is told at once; later the mirror waits for a cluster that is away.
-client::Options reach(const Command& command) {
+client::Options mirror_options(const Command& command) {
   const auto client = command.connect();
   expect(client->call(client::rpc::status, client::rpc::pb::StatusRequest()));
   return client->options();
@@ -53,7 +53,7 @@ client::Options reach(const Command& command) {
 
 client::Options reach_etcd(const Command& of_etcd) {
   try {
-    return reach(of_etcd);
+    return mirror_options(of_etcd);
   } catch (const Failure& failure) {
     fail_at_etcd(failure.code, "etcd: " + failure.text);
   }
@@ -61,7 +61,7 @@ client::Options reach_etcd(const Command& of_etcd) {
 
 int mirror_between(const Command& command, const Command& of_etcd, MirrorOptions& options) {
   client::mirror::Side etcd("etcd", reach_etcd(of_etcd));
-  client::mirror::Side ours("Quorate", reach(command));
+  client::mirror::Side ours("Quorate", mirror_options(command));
   auto& source = options.back ? ours : etcd;
   auto& target = options.back ? etcd : ours;
   const auto signal = source.client().loop().on_signal({SIGUSR1}, [&](int) { options.cut_over = true; });
