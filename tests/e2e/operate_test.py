@@ -11,6 +11,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import traceback
 from collections.abc import Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager
@@ -221,9 +222,9 @@ def test_every_kind_of_keyspace() -> None:
         outcomes = [(kind, threads.submit(operate, kind)) for kind in chosen]
     failed = [(kind, outcome) for kind, outcome in outcomes if outcome.exception()]
     for kind, outcome in failed:
-        print(f'{kind.model} under {kind.protocol}: {outcome.exception()!r}')
-    if failed:
-        failed[0][1].result()
+        print(kind)
+        traceback.print_exception(outcome.exception(), file=sys.stdout)
+    assert not failed
 
 
 @contextmanager

@@ -130,7 +130,8 @@ PoolGuard guard_with_url(const server::Keyspace& keyspace) {
 PoolGuard pool_guard(const Service& service) {
   const server::Premises& premises = service.premises();
   for (const server::Keyspace& each : premises.node_config.keyspaces) {
-    if (server::runs_pool(each, premises.node_config)) return guard_with_url(each);
+    if (server::runs_pool(each, premises.node_config) && !server::stands_alone(each))
+      return guard_with_url(each);
   }
   if (premises.pool == nullptr) return {};
   for (const auto& [serial, row] : premises.pool->atlas().keyspaces()) {

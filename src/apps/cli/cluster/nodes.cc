@@ -6,6 +6,7 @@
 
 #include "cli/cluster/pool.h"
 #include "client/etcd.h"
+#include "command/operator.h"
 #include "command/text/text.h"
 #include "command/verbs.h"
 
@@ -16,8 +17,10 @@ using ChangeRequest = quoratepb::PoolChangeRequest;
 
 // To look must change nothing, so this founds no pool.
 int list_nodes(const Command& command) {
-  const auto cluster = connect_to_pool(command);
-  PoolState pool = survey_pool(*cluster);
+  Reached own = reach(command);
+  const bool may_have_pool = !own.has_admin || own.about.guards_pool() || !own.about.pool_keyspace().empty();
+  const auto cluster = may_have_pool ? connect_to_pool(command) : std::move(own.client);
+  PoolState pool = may_have_pool ? survey_pool(*cluster) : PoolState();
   if (!pool.founded()) {
     const auto listed = expect(cluster->call(client::rpc::member_list, pb::MemberListRequest()));
     for (const auto& member : listed.members()) {
@@ -42,7 +45,7 @@ int list_nodes(const Command& command) {
                figure(node.answered(), node.requests_a_second())});
   }
   print(table.str());
-  if (!pool.founded())
+  if (may_have_pool && !pool.founded())
     print("The cluster has no pool yet: `quorate node token` or `quorate keyspace create` founds one.\n");
   return kOk;
 }
