@@ -67,12 +67,16 @@ def clients_work_and_one_node_of_three_takes_writes() -> None:
             assert 'protocol raft' in client.refusal(*line)
         client.send(['multi'], ['set', 'half', 1], ['exec'])
         assert [client.typed()[0] for _ in range(3)] == ['-'] * 3 and client('exists', 'half') == 0
+        for line in (('multi',), ('set', 'half', 1), ('exec',)):  # each in a packet of its own
+            assert 'protocol raft' in client.refusal(*line)
+        assert client('exists', 'half') == 0
         assert client('quorate', 'quorum') == [3, 2, 2] and 'from 1 to N' in client.refusal('quorate', 'quorum', 4, 1)
         for node in cluster.nodes[1:]:
             os.kill(node['pid'], signal.SIGKILL)
         wait_for('their end', lambda: not any(alive(node['pid']) for node in cluster.nodes[1:]))
-        assert client.refusal('incr', 'alone').startswith('CLUSTERDOWN')
-        assert [client('quorate', 'quorum', 1, 1), client('incr', 'alone'), client('get', 'alone')] == ['OK', 1, '1']
+        assert [client('incr', 'alone'), client('get', 'alone')] == [1, '1']
+        assert client('quorate', 'quorum', 2, 2) == 'OK' and client.refusal('incr', 'alone').startswith('CLUSTERDOWN')
+        assert [client('quorate', 'quorum', 1, 1), client('incr', 'alone'), client('get', 'alone')] == ['OK', 2, '2']
 
 
 @contextmanager

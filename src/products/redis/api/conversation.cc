@@ -131,7 +131,6 @@ void Conversation::hear(std::string_view& input) {
     } else {
       const std::size_t most = logged_in_ ? port_.settings.max_request_bytes : stranger_bytes;
       const Read read = reader_.read(input, most);
-      pipelined_ = !input.empty();
       if (read == Read::command) dispatch();
       if (read == Read::too_large && !logged_in_) refuse("NOAUTH Authentication required.");
       if (read == Read::too_large && logged_in_)
@@ -189,17 +188,18 @@ bool Conversation::admits(const Signature* command, Words words) {
   return false;
 }
 
-// A client that has sent a transaction at one go does not expect its commands to be run one by one.
+// A client may send a whole transaction before it reads the reply to MULTI, in any number of packets. So all
+// commands are refused until EXEC or DISCARD: the client does not expect them to be run one by one.
 bool Conversation::refuses_to_merge(const Signature& command, bool needs_log) {
   if (!port_.settings.merges || command.has(before_login) || !(needs_log || transaction_)) return false;
   const bool with_options = command.name == "set" || command.name == "delex";
   reply_.error(fmt::format(
       "{} can not be atomic under gossip, where both sides of a partition take writes. Use a keyspace with "
-      "protocol raft for it",
-      transaction_
-          ? std::string(command.name == "exec" ? "EXECABORT" : "ERR") + " a transaction"
-          : fmt::format("ERR '{}'{}", command.name, with_options ? " with a condition or GET" : "")));
-  if (command.name == "multi" && pipelined_) transaction_ = Transaction();
+      "protocol raft for it{}",
+      transaction_ ? std::string(command.name == "exec" ? "EXECABORT" : "ERR") + " a transaction"
+                   : fmt::format("ERR '{}'{}", command.name, with_options ? " with a condition or GET" : ""),
+      command.name == "multi" ? ". All commands are refused until EXEC or DISCARD" : ""));
+  if (command.name == "multi") transaction_ = Transaction();
   if (command.name == "exec" || command.name == "discard") transaction_.reset();
   return true;
 }

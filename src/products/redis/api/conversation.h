@@ -147,7 +147,6 @@ class Conversation final : public http::Session {
   bool input_ended_ = false;
   bool ended_ = false;  // no more commands are heard
   bool advancing_ = false;
-  bool pipelined_ = false;  // more has come behind the command that is being heard
 
   bool logged_in_;
   std::uint8_t database_ = 0;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "core/codec.h"
@@ -53,12 +54,15 @@ class Scratch {
   std::string run(const redis::Batch& like) {
     const redis::Batch batch{{*command_->request}, like.unix_ms, like.seed, like.quota, like.longest_string};
     redis::Execution execution(store_, batch);
+    const std::uint64_t revision = state_.revision;
     (void)execution.go_on();
+    has_written_ = state_.revision != revision;
     return execution.take_result().replies.str();
   }
 
   redis::Key open(std::string_view name) { return store_.open(database(), name); }
   redis::Store& store() { return store_; }
+  [[nodiscard]] bool has_written() const { return has_written_; }  // in run()
 
  private:
   [[nodiscard]] std::uint8_t database() const { return command_->request->database % redis::database_count; }
@@ -69,6 +73,7 @@ class Scratch {
   redis::State state_ = redis::load_state(*engine_);
   models::Pace pace_;
   redis::Store store_{txn_, &txn_, state_, pace_};
+  bool has_written_ = false;
 };
 
 // A command that fills a hash has a value behind each name.
@@ -94,7 +99,8 @@ void note_change(const Command& command, Scratch& scratch, redis::Key key, const
                     : type == redis::Type::hash ? Kind::field
                                                 : Kind::member;
   before.kind ? edit.remove_all_but(kind) : edit.remove_all();
-  if (key.record.expiry.unix_ms != before.ends_ms) edit.expire(key.record.expiry.unix_ms);
+  if (!command.has(flag::names | flag::counts)) return edit.expire(key.record.expiry.unix_ms);
+  if (before.ends_ms != 0) edit.end_with(before.ends_ms);
   const auto count = [&](std::string_view name, std::string_view now) {
     const auto was = before.kind ? text_of(slot_of(seen.value, kind, name)) : std::nullopt;
     edit.add(kind, name, was ? was->view() : "0", now, seen.trusted_above);
@@ -105,6 +111,50 @@ void note_change(const Command& command, Scratch& scratch, redis::Key key, const
   const redis::Collection members(scratch.store(), std::move(key), type);
   command.has(flag::counts) ? count(command.words[2], members.get(command.words[2]).value_or("0"))
                             : note_members(command, members, kind, seen.value, edit);
+}
+
+// The value without what has expired, or nothing if nothing has. It stays a private copy unless a command
+// writes to it, because another node may have extended the time to live.
+std::optional<Value> without_expired(const Value& value, std::int64_t unix_ms, Author& author) {
+  if (!has_expired(value, unix_ms)) return std::nullopt;
+  Value rest = value;
+  Edit edit(rest, author);
+  edit.remove_expired();
+  edit.apply();
+  return rest;
+}
+
+// Turns what a writing command did to the scratch copy of one key into cells.
+void note_write(const Command& command, Scratch& scratch, std::string_view name, const Shape& before,
+                std::optional<Value> unexpired, Seen& seen, Author& author) {
+  const bool deletes = command.spec->name.starts_with("del") || command.spec->name == "unlink";
+  const bool removes_members = command.has(flag::names) && !command.has(flag::grows);
+  if (removes_members && (unexpired || !scratch.has_written())) {
+    // They are removed also where they are hidden, and nothing else is.
+    Edit edit(seen.value, author);
+    const Kind kind = command.spec->name.starts_with('h') ? Kind::field : Kind::member;
+    const std::set<std::string_view> members(command.words.begin() + 2, command.words.end());
+    for (const std::string_view member : members) edit.remove(slot_of(seen.value, kind, member));
+    if (edit.apply()) seen.changed = true;
+    return;
+  }
+  if (!scratch.has_written() && !deletes && !command.has(flag::grows)) return;
+  if (unexpired) {
+    seen.value = *std::move(unexpired);
+    seen.changed = true;
+  }
+  Edit edit(seen.value, author);
+  redis::Key key = scratch.open(name);
+  if (key.exists && !command.has(flag::assigns)) {
+    note_change(command, scratch, std::move(key), before, seen, edit);
+  } else {
+    edit.remove_all();
+    if (key.exists) edit.put(Kind::string, "", key.record.body);
+    if (key.exists) edit.expire(key.record.expiry.unix_ms);
+  }
+  if (edit.apply()) seen.changed = true;
+  if (seen.partial && edit.has_removed_all()) seen.lacks = true;
+  if (seen.partial && shape_of(seen.value).ends_ms != 0) seen.lacks = true;
 }
 
 }  // namespace
@@ -144,26 +194,16 @@ std::string execute(const Command& command, const redis::Batch& batch, std::span
     return error_reply("ERR under gossip a hash or a set has at most 8 MiB, with its tombstones");
   Scratch scratch(command);
   std::vector<Shape> before;
+  std::vector<std::optional<Value>> unexpired;
   for (std::size_t i = 0; i < keys.size(); ++i) {
-    before.push_back(shape_at(keys[i]->value, batch.unix_ms));
-    scratch.load(command.keys[i], keys[i]->value, before.back(), batch.unix_ms);
+    unexpired.push_back(without_expired(keys[i]->value, batch.unix_ms, author));
+    const Value& value = unexpired.back() ? *unexpired.back() : keys[i]->value;
+    before.push_back(shape_at(value, batch.unix_ms));
+    scratch.load(command.keys[i], value, before.back(), batch.unix_ms);
   }
   std::string reply = scratch.run(batch);
-  for (std::size_t i = 0; i < keys.size() && command.has(flag::writes) && !reply.starts_with('-'); ++i) {
-    Seen& seen = *keys[i];
-    Edit edit(seen.value, author);
-    redis::Key key = scratch.open(command.keys[i]);
-    if (key.exists && !command.has(flag::assigns)) {
-      note_change(command, scratch, std::move(key), before[i], seen, edit);
-    } else {
-      edit.remove_all();
-      if (key.exists) edit.put(Kind::string, "", key.record.body);
-      if (key.exists) edit.expire(key.record.expiry.unix_ms);
-    }
-    if (edit.apply()) seen.changed = true;
-    if (seen.partial && edit.has_removed_all()) seen.lacks = true;
-    if (seen.partial && shape_of(seen.value).ends_ms != 0) seen.lacks = true;
-  }
+  for (std::size_t i = 0; i < keys.size() && command.has(flag::writes) && !reply.starts_with('-'); ++i)
+    note_write(command, scratch, command.keys[i], before[i], std::move(unexpired[i]), *keys[i], author);
   return reply;
 }
 

@@ -110,11 +110,13 @@ void Coordinator::look_at(Operation& operation, std::size_t item) {
   Poll& poll = operation.polls[item];
   Access& access = operation.keys[item];
   if (!poll.open) return;
-  const std::uint32_t r = operation.quorum.r;
-  const std::uint32_t w = operation.quorum.w;
+  std::uint32_t r = operation.quorum.r;
+  std::uint32_t w = operation.quorum.w;
   const bool fetching = operation.phase == Phase::fetching;
   const bool waits = canvass(operation, item, fetching ? r : w);
   const std::size_t answers = poll.owners.size() + poll.others.size();
+  const auto may_answer = [&](NodeId member) { return !poll.has(member) && peers_->reachable(member); };
+  if (operation.quorum.or_fewer && std::ranges::none_of(poll.asked, may_answer)) r = w = 1;
   if (fetching) {
     access.readable = answers >= r && poll.proven;
     access.writable = answers >= std::min(r, w);

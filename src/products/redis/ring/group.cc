@@ -90,6 +90,7 @@ void Group::receive(NodeId from, const Bytes& bytes) {
   if (status.version > site_.charter.version) site_.greet(status.member);
   if (!site_.charter.has(status.member) || !site_.charter.has(site_.self)) return;
   peers_.heard(status);
+  site_.learn_defaults(status);
   site_.clock.see(status.time, site_.settings.unix_us());
   if (!rounds_.hear(status)) return;
   for (const Message& message : frame->messages)

@@ -78,6 +78,7 @@ struct Status {
   bool done = false;  // with that round, under that charter
   std::uint64_t time = 0;
   std::int64_t unix_ms = 0;
+  bool always_writable = false;  // see Site::takes_fewer(); release 0.3 does not send it
 };
 
 struct Frame {
@@ -95,7 +96,7 @@ BOOST_DESCRIBE_STRUCT(Compared, (), (id, nodes, hashes))
 BOOST_DESCRIBE_STRUCT(List, (), (id, from, rows, database))
 BOOST_DESCRIBE_STRUCT(Listed, (), (id, whole, keys, next))
 BOOST_DESCRIBE_STRUCT(Gossip, (), (message))
-BOOST_DESCRIBE_STRUCT(Status, (), (member, version, charter, round, done, time, unix_ms))
+BOOST_DESCRIBE_STRUCT(Status, (), (member, version, charter, round, done, time, unix_ms, always_writable))
 BOOST_DESCRIBE_STRUCT(Frame, (), (status, messages))
 
 }  // namespace quorate::eventual

@@ -112,9 +112,9 @@ void Requests::execute(Batch batch, Answered done) {
   }
   if (coordinator_->under_way() >= most_operations) return done(one_reply(overloaded));
   const bool full =
-      site_->node.low_on_space() || (batch.quota != 0 && site_->store.totals().bytes >= batch.quota);
+      site_->node.low_on_space() || (batch.quota != 0 && site_->store.reaches(batch.quota, site_->unix_ms()));
   batch.quota = full ? 1 : 0;
-  const Quorum quorum{batch.r, batch.w, batch.n};
+  const Quorum quorum{batch.r, batch.w, batch.n, batch.r == 0 && batch.w == 0 && site_->takes_fewer()};
   auto job = std::make_unique<Keyed>(Keyed{std::move(batch), std::move(done)});
   std::vector<Access> keys;
   std::map<std::string, std::size_t> places;

@@ -37,6 +37,7 @@ Rounds::Rounds(Site& site, const Peers& peers, const Coordinator& coordinator, A
     site.record(node::Stateful::forgot_key, {});  // in front of any entry: see without_old_rows()
     (void)group.mended();
   }
+  site.note_first_start();
   site.whole = !group.records().contains(mending_key);
   if (!site.whole) site.say("REPAIR: this node has lost its data, and gets it from the other members");
 }
@@ -132,7 +133,7 @@ bool Rounds::sweep() {
     any = true;
     store.update(key, [this](Value& value) {
       Edit edit(value, site_->author());
-      edit.remove_all();
+      edit.remove_expired();
       edit.apply();
     });
   }

@@ -12,6 +12,7 @@ namespace quorate::eventual {
 namespace {
 
 constexpr const char* charter_key = "ring/charter";
+constexpr const char* always_writable_key = "ring/always-writable";
 constexpr std::size_t frame_bytes = 256U << 10U;  // then the next one begins
 
 Charter first_charter(const node::Stateful& group, std::uint32_t copies) {
@@ -65,7 +66,8 @@ Quorum Site::quorum(Quorum asked) const {
   const auto first_of = [owners](std::uint32_t own, std::uint32_t usual) {
     return own != 0 ? own : usual != 0 ? usual : owners / 2 + 1;
   };
-  return {first_of(asked.r, settings.quorum.r), first_of(asked.w, settings.quorum.w), asked.n};
+  return {first_of(asked.r, settings.quorum.r), first_of(asked.w, settings.quorum.w), asked.n,
+          asked.or_fewer};
 }
 
 Author& Site::author() {
@@ -79,6 +81,17 @@ void Site::adopt(Charter newer) {
   charter_hash = hash_of_charter(charter);
   ring = ring_of(charter);
   record(charter_key, codec::encode(charter));
+}
+
+void Site::note_first_start() {
+  always_writable_ = group.records().contains(always_writable_key);
+  if (always_writable_ || !settings.always_writable || group.records().contains(charter_key)) return;
+  always_writable_ = true;
+  record(always_writable_key, Bytes::literal("1"));
+}
+
+void Site::learn_defaults(const Status& status) {
+  if (!status.always_writable && std::exchange(always_writable_, false)) record(always_writable_key, {});
 }
 
 void Site::record(const char* key, Bytes value) {
@@ -121,7 +134,7 @@ void Site::send_row(NodeId to, Tag tag, std::string_view key, Bytes row) {
 }
 
 Status Site::status() const {
-  return {self, charter.version, charter_hash, round, done, clock.last(), unix_ms()};
+  return {self, charter.version, charter_hash, round, done, clock.last(), unix_ms(), always_writable_};
 }
 
 void Site::post(NodeId to, Parcel parcel) {

@@ -21,7 +21,8 @@ namespace quorate::eventual {
 struct Quorum {
   std::uint32_t r = 0;  // 0: a majority of the owners
   std::uint32_t w = 0;
-  std::uint32_t n = 0;  // only the first so many owners are asked, while they answer. 0: all
+  std::uint32_t n = 0;    // only the first so many owners are asked, while they answer. 0: all
+  bool or_fewer = false;  // if fewer than R or W members can be reached, those do
 };
 
 struct Settings {
@@ -31,10 +32,11 @@ struct Settings {
   Duration max_drift = 500ms;
   std::function<std::uint64_t()> unix_us{};
   dissemination::Factory gossip{};
-  Duration patience = 500ms;  // with an owner; then a substitute counts in its place
-  Duration time_out = 5s;     // of a request
-  Duration round_time = 1s;   // at least, unless the ring moves or a member mends
-  Duration drop_after = 10s;  // that a member which is to leave has been silent
+  Duration patience = 500ms;     // with an owner; then a substitute counts in its place
+  Duration time_out = 5s;        // of a request
+  Duration round_time = 1s;      // at least, unless the ring moves or a member mends
+  Duration drop_after = 10s;     // that a member which is to leave has been silent
+  bool always_writable = false;  // a ring that is founded now; see Site::takes_fewer()
 };
 
 enum class Timer : std::uint8_t { tend = 1, coordinator, first_of_gossip };
@@ -58,6 +60,14 @@ class Site {
   [[nodiscard]] Quorum quorum(Quorum asked) const;  // with R and W
   [[nodiscard]] Author& author();                   // of a write that is made now
   void adopt(Charter newer);
+
+  // Whether a request that names no R and W makes do with the members that can be reached. Rings that release
+  // 0.3 founded insist on a majority. A new member assumes a new ring until any member tells it otherwise.
+  [[nodiscard]] bool takes_fewer() const {
+    return always_writable_ && settings.quorum.r == 0 && settings.quorum.w == 0;
+  }
+  void note_first_start();
+  void learn_defaults(const Status& status);
 
   // The disk.
   void record(const char* key, Bytes value);
@@ -106,6 +116,7 @@ class Site {
   void post(NodeId to, Parcel parcel);
 
   Author author_;
+  bool always_writable_ = false;
   std::uint64_t last_id_;
   Mark marks_ = 0;
   Mark durable_ = 0;

@@ -21,6 +21,7 @@ constexpr std::ptrdiff_t spare_tombstones = 4;
 constexpr std::uint64_t parted_above = 8U << 10U;  // bytes of members
 constexpr std::size_t longest_parted_key = 1024;   // each part repeats it
 constexpr std::size_t part_tail_bytes = 2;
+constexpr std::size_t garbage_counted_at_once = 4096;  // rows
 
 std::string chore_key(std::size_t chore, std::uint64_t due, std::string_view key) {
   return (static_cast<char>(chore) + big_endian(due)) += key;
@@ -42,21 +43,10 @@ std::uint64_t tombstones_due(const Value& cells, std::ptrdiff_t spare = 0) {
   return tombstones > spare ? oldest + rounds_to_forget : 0;
 }
 
-// What the store keeps in step with a key's own row.
-struct RowFacts {
-  bool grave = false;
-  std::uint64_t tombstones = 0;
-  std::uint64_t expiry = 0;
-};
-
-RowFacts facts_of(const std::optional<Head>& head, const Value& value) {
-  if (head) {
-    return {!head->first_live() && std::ranges::none_of(head->cells, &Cell::live),
-            tombstones_due(head->cells), static_cast<std::uint64_t>(head->ends_ms)};
-  }
-  const bool grave = !value.empty() && std::ranges::none_of(value, &Cell::live);
-  return {grave, tombstones_due(value, grave ? 0 : spare_tombstones),
-          static_cast<std::uint64_t>(shape_of(value).ends_ms)};
+std::uint64_t bytes_of_tombstones(const Value& cells) {
+  std::uint64_t bytes = 0;
+  for (const Cell& cell : cells) bytes += cell.live() ? 0 : codec::encoded_size(cell);
+  return bytes;
 }
 
 bool has_string(const Value& value) {
@@ -65,11 +55,38 @@ bool has_string(const Value& value) {
 
 }  // namespace
 
+struct Store::Due {
+  std::uint64_t when = 0;   // 0: there is no such chore
+  std::uint64_t frees = 0;  // bytes
+
+  static Due of_part(const Value& cells) { return {tombstones_due(cells), bytes_of_tombstones(cells)}; }
+};
+
+// What the store keeps in step with a key's own row.
+struct Store::RowFacts {
+  bool grave = false;
+  Due tombstones{};
+  Due expiry{};
+};
+
+Store::RowFacts Store::facts_of(std::string_view key, const Bytes& row, const std::optional<Head>& head,
+                                const Value& value) {
+  const Value& cells = head ? head->cells : value;
+  RowFacts facts;
+  facts.grave = (head ? !head->first_live() : !cells.empty()) && std::ranges::none_of(cells, &Cell::live);
+  facts.tombstones.when = tombstones_due(cells, head || facts.grave ? 0 : spare_tombstones);
+  if (facts.tombstones.when != 0)
+    facts.tombstones.frees = facts.grave ? key.size() + row.size() : bytes_of_tombstones(cells);
+  facts.expiry = {static_cast<std::uint64_t>(head ? head->ends_ms : shape_of(value).ends_ms),
+                  key.size() + row.size() + (head ? head->bytes : 0) - facts.tombstones.frees};
+  return facts;
+}
+
 // A key, with some of its parts.
 struct Store::Loaded {
   struct Was {
     Bytes row{};
-    std::uint64_t due = 0;
+    Due due{};
   };
 
   Loaded(std::string_view its_key, Bytes its_row)
@@ -117,7 +134,7 @@ void Store::load(Loaded& it, const std::optional<Parts>& parts) const {
     const Bytes row = read(table::parts, changed_parts_, key);
     const Value cells = value_in(row).value_or(Value());
     it.rest->count(part, hash_of(key, row.view()), cells, false);
-    it.parts[part] = {row, tombstones_due(cells)};
+    it.parts[part] = {row, Due::of_part(cells)};
     it.value.insert(it.value.end(), cells.begin(), cells.end());
   }
   put_in_order(it.value);
@@ -163,11 +180,21 @@ Bytes Store::get_without(std::string_view key, const std::set<std::uint64_t>& ha
 // A tombstone that is past its time still does its work, and is not kept. Else members would hand it back and
 // forth.
 Bytes Store::merge(std::string_view key, const Value& other, Round now) {
+  bool stray = false;
   const auto change = [&](Value& value) {
     eventual::merge(value, other);
     collect_tombstones(value, now);
+    stray = is_stray_persist(value);
   };
-  return rewrite(key, has_string(other) ? std::nullopt : std::optional(parts_of(other)), change);
+  Bytes row = rewrite(key, has_string(other) ? std::nullopt : std::optional(parts_of(other)), change);
+  if (!stray) return row;
+  // No time would ever end this row. The parts that were not loaded may still have members.
+  return rewrite(key, std::nullopt, [now](Value& value) {
+    Author nobody{.round = now};
+    Edit edit(value, nobody);
+    if (is_stray_persist(value)) edit.remove_all();
+    edit.apply();
+  });
 }
 
 void Store::subtract(std::string_view key, const Value& known) {
@@ -194,14 +221,14 @@ bool Store::collect(Round now, std::size_t most) {
 Bytes Store::rewrite(std::string_view key, const std::optional<Parts>& parts,
                      const std::function<void(Value&)>& change) {
   Loaded it(key, stored(key));
-  const RowFacts before = facts_of(it.rest, it.value);
+  const RowFacts before = facts_of(key, it.row, it.rest, it.value);
   if (it.rest) load(it, has_string(it.value) ? std::nullopt : parts);
   change(it.value);
   const std::optional<Head> head = write_parts(it);
   Bytes cells = row_of(it.value);
   const Bytes row = head ? row_of_head(*head) : cells;
   if (row == it.row) return cells;
-  const RowFacts after = facts_of(head, it.value);
+  const RowFacts after = facts_of(key, row, head, it.value);
   move_chore(Chore::tombstones, key, before.tombstones, after.tombstones);
   move_chore(Chore::expiry, key, before.expiry, after.expiry);
   if (before.grave) --totals_.graves;
@@ -235,19 +262,65 @@ std::optional<Head> Store::write_parts(Loaded& it) {
     if (head) head->count(part, hash_of(key, row.view()), cells, true);
     const Loaded::Was& was = it.parts[part];
     if (row == was.row) continue;
-    move_chore(Chore::parts, key, was.due, tombstones_due(cells));
+    move_chore(Chore::parts, key, was.due, Due::of_part(cells));
     changed_parts_.insert_or_assign(key, row);
   }
   return head;
 }
 
-void Store::move_chore(Chore chore, std::string_view key, std::uint64_t from, std::uint64_t to) {
+void Store::move_chore(Chore chore, std::string_view key, const Due& from, const Due& to) {
   const auto kind = static_cast<std::size_t>(chore);
-  if (from == to) return;
-  if (from != 0) batch_.erase(table::chores, chore_key(kind, from, key));
-  if (to == 0) return;
-  batch_.put(table::chores, chore_key(kind, to, key), {});
-  next_due_[kind] = std::min(next_due_[kind], to);
+  Garbage& garbage = garbage_[kind];
+  const auto counted = [&](const Due& its) {
+    const bool is = its.when != 0 && !garbage.counted_below.empty() &&
+                    chore_key(kind, its.when, key) < garbage.counted_below;
+    return is ? its.frees : 0;
+  };
+  garbage.bytes += counted(to) - counted(from);
+  if (from.when == to.when) return;
+  if (from.when != 0) batch_.erase(table::chores, chore_key(kind, from.when, key));
+  if (to.when == 0) return;
+  batch_.put(table::chores, chore_key(kind, to.when, key), {});
+  next_due_[kind] = std::min(next_due_[kind], to.when);
+}
+
+bool Store::reaches(std::uint64_t quota, std::int64_t unix_ms) {
+  const auto is_reached = [&] {
+    std::uint64_t bytes = totals_.bytes;
+    for (const Garbage& each : garbage_) bytes -= std::min(bytes, each.bytes);
+    return bytes >= quota;
+  };
+  if (totals_.bytes < quota) return false;
+  const auto expiry = static_cast<std::size_t>(Chore::expiry);
+  const std::string unexpired = chore_key(expiry, static_cast<std::uint64_t>(unix_ms) + 1, {});
+  if (garbage_[expiry].counted_below > unexpired) garbage_[expiry] = {};  // the clock was set back
+  if (!is_reached()) return false;
+  count_garbage(Chore::expiry, unexpired);
+  for (const Chore chore : {Chore::tombstones, Chore::parts})
+    count_garbage(chore, chore_key(static_cast<std::size_t>(chore), UINT64_MAX, {}));
+  return is_reached();
+}
+
+void Store::count_garbage(Chore chore, const std::string& below) {
+  const auto kind = static_cast<std::size_t>(chore);
+  Garbage& garbage = garbage_[kind];
+  if (garbage.counted_below == below) return;
+  commit();
+  const auto at = state_->cursor(table::chores);
+  at->seek(std::max(garbage.counted_below, chore_key(kind, 0, {})));
+  for (std::size_t rows = 0; at->valid() && at->key() < below; at->next()) {
+    if (++rows > garbage_counted_at_once) return void(garbage.counted_below = at->key());
+    const std::string_view key = at->key().substr(chore_head_bytes);
+    if (chore == Chore::parts) {
+      garbage.bytes +=
+          bytes_of_tombstones(value_in(read(table::parts, changed_parts_, key)).value_or(Value()));
+      continue;
+    }
+    const Loaded it(key, stored(key));
+    const RowFacts facts = facts_of(key, it.row, it.rest, it.value);
+    garbage.bytes += (chore == Chore::expiry ? facts.expiry : facts.tombstones).frees;
+  }
+  garbage.counted_below = below;
 }
 
 // `sign` is 1, or -1 as it wraps around.

@@ -85,6 +85,9 @@ class Store {
   [[nodiscard]] std::unique_ptr<storage::Cursor> cursor();  // over stored rows, until the next change
   [[nodiscard]] std::uint64_t sum(std::uint32_t level, std::uint32_t index) const;  // from range_level on
   [[nodiscard]] const Totals& totals() const { return totals_; }
+  // Whether the keys that clients can see take `quota` bytes or more. Tombstones and expired keys do not
+  // count, since they can not be collected while a member is away.
+  [[nodiscard]] bool reaches(std::uint64_t quota, std::int64_t unix_ms);
   [[nodiscard]] Round last_change() const { return last_change_; }  // of any row, since it was opened
 
   // No chore of this kind is due earlier. UINT64_MAX: there is none.
@@ -96,12 +99,23 @@ class Store {
  private:
   using Rows = std::map<std::string, Bytes, std::less<>>;
   struct Loaded;
+  struct Due;
+  struct RowFacts;
+  // What the chores of one kind will free. It is counted only once a quota is reached, in the order of the
+  // chores' rows, and from then on follows every change of a row that was counted.
+  struct Garbage {
+    std::string counted_below;  // a key of the table `chores`
+    std::uint64_t bytes = 0;
+  };
+  [[nodiscard]] static RowFacts facts_of(std::string_view key, const Bytes& row,
+                                         const std::optional<Head>& head, const Value& value);
+  void count_garbage(Chore chore, const std::string& below);
   [[nodiscard]] Bytes read(storage::Table table, const Rows& changed, std::string_view key) const;
   void load(Loaded& it, const std::optional<Parts>& parts) const;
   Bytes rewrite(std::string_view key, const std::optional<Parts>& parts,
                 const std::function<void(Value&)>& change);
   [[nodiscard]] std::optional<Head> write_parts(Loaded& it);
-  void move_chore(Chore chore, std::string_view key, std::uint64_t from, std::uint64_t to);  // 0: none
+  void move_chore(Chore chore, std::string_view key, const Due& from, const Due& to);
   void account(std::string_view key, const Bytes& row, std::uint64_t sign);
 
   const storage::Reader* state_;
@@ -116,6 +130,7 @@ class Store {
   Totals totals_;
   Round last_change_ = 0;
   std::array<std::uint64_t, 3> next_due_{};  // by Chore
+  std::array<Garbage, 3> garbage_;           // likewise
 };
 
 }  // namespace quorate::eventual

@@ -69,6 +69,26 @@ const Cell* last_put(Cells slot) {
   return last;
 }
 
+// Cells are timed in microseconds.
+std::uint64_t cell_time_at(std::int64_t unix_ms) {
+  return std::min(static_cast<std::uint64_t>(unix_ms), UINT64_MAX / 1000) * 1000;
+}
+
+// Content with a later time than this survives the time to live.
+std::uint64_t last_time_that_expires(const Value& value) {
+  const Cell* expiry = last_put(slot_of(value, Kind::expiry, ""));
+  if (expiry == nullptr) return 0;
+  return std::max(expiry->time, cell_time_at(models::redis::integer_of(expiry->value.view()).value_or(0)));
+}
+
+const Cell* last_content(const Value& value) {
+  const Cell* last = nullptr;
+  for (const Cell& cell : value) {
+    if (cell.live() && cell.kind != Kind::expiry && is_later(cell, last)) last = &cell;
+  }
+  return last;
+}
+
 }  // namespace
 
 Bytes row_of(const Value& value) { return value.empty() ? Bytes() : codec::encode(value); }
@@ -122,10 +142,7 @@ Round last_change(const Value& value) {
 
 // Of two types the later one shows. A later string ends a time to live, as SET does.
 Shape shape_of(const Value& value) {
-  const Cell* last = nullptr;
-  for (const Cell& cell : value) {
-    if (cell.live() && cell.kind != Kind::expiry && is_later(cell, last)) last = &cell;
-  }
+  const Cell* last = last_content(value);
   Shape shape;
   if (last != nullptr) shape.kind = last->kind;
   const Cell* expiry = last_put(slot_of(value, Kind::expiry, ""));
@@ -138,7 +155,20 @@ Shape shape_of(const Value& value) {
 
 Shape shape_at(const Value& value, std::int64_t unix_ms) {
   const Shape shape = shape_of(value);
-  return !shape.kind || (shape.ends_ms != 0 && shape.ends_ms <= unix_ms) ? Shape() : shape;
+  if (!shape.kind) return {};
+  if (shape.ends_ms == 0 || shape.ends_ms > unix_ms) return shape;
+  return last_content(value)->time > last_time_that_expires(value) ? Shape{shape.kind} : Shape();
+}
+
+bool has_expired(const Value& value, std::int64_t unix_ms) {
+  if (slot_of(value, Kind::expiry, "").empty()) return false;
+  const std::int64_t ends_ms = shape_of(value).ends_ms;
+  return ends_ms != 0 && ends_ms <= unix_ms;
+}
+
+bool is_stray_persist(const Value& value) {
+  const Cell* expiry = last_put(slot_of(value, Kind::expiry, ""));
+  return expiry != nullptr && expiry->value == "0" && last_content(value) == nullptr;
 }
 
 Cells slot_of(const Value& value, Kind kind, std::string_view name) {
@@ -194,12 +224,21 @@ void Edit::remove_all_but(Kind kind) {
   }
 }
 
+void Edit::remove_expired() {
+  const std::uint64_t last_time = last_time_that_expires(*value_);
+  for (const Cell& cell : *value_) {
+    if (cell.kind == Kind::expiry || cell.time <= last_time) remove({&cell, 1});
+  }
+}
+
+void Edit::end_with(std::int64_t unix_ms) { latest_time_ = cell_time_at(unix_ms); }
+
 Cell& Edit::write(Kind kind, std::string_view name, Bytes text) {
   return changes_.emplace_back(Cell{.kind = kind,
                                     .name = Bytes::copy(name),
                                     .writer = author_->writer,
                                     .serial = ++author_->serial,
-                                    .time = author_->time,
+                                    .time = std::min(author_->time, latest_time_),
                                     .round = author_->round,
                                     .value = std::move(text)});
 }
@@ -210,13 +249,15 @@ void Edit::put(Kind kind, std::string_view name, Bytes text) {
   has_put_ = true;
 }
 
-// The string that it is meant for may come from a clock that is ahead.
+// PERSIST writes the end 0, so that it wins over an earlier EXPIRE which it has not seen. A new string needs
+// no such mark: it ends every earlier time to live by itself.
 void Edit::expire(std::int64_t unix_ms) {
   remove(slot_of(*value_, Kind::expiry, ""));
-  if (unix_ms == 0) return;
+  if (unix_ms == 0 && has_put_) return;
   Cell& cell = write(Kind::expiry, "", Bytes::copy(std::to_string(unix_ms)));
-  const Cell* string = has_put_ ? nullptr : last_put(slot_of(*value_, Kind::string, ""));
-  if (string != nullptr) cell.time = std::max(cell.time, string->time);
+  // The content that it is meant for may come from a clock that is ahead, and must not survive it.
+  const Cell* content = has_put_ ? nullptr : last_content(*value_);
+  if (content != nullptr) cell.time = std::max(cell.time, content->time);
 }
 
 void Edit::add(Kind kind, std::string_view name, std::string_view before, std::string_view after,

@@ -4,6 +4,9 @@
 // A value is a list of cells. A *slot* is a string, a field, a member or the time to live. Each writer has
 // its own cell in a slot. A write marks the cells that it has seen as removed, and no others. A counter has
 // a cell for each *run* of increments, with the run's total.
+//
+// A time to live ends the cells that were written before its end. A cell that was written later, by a node
+// that had not seen the time to live, *survives*: it is a new key, as it would be on a single server.
 #pragma once
 
 #include <cstdint>
@@ -64,7 +67,10 @@ struct Shape {
   std::int64_t ends_ms = 0;  // in Unix time; 0: never
 };
 [[nodiscard]] Shape shape_of(const Value& value);                        // also if it has expired
-[[nodiscard]] Shape shape_at(const Value& value, std::int64_t unix_ms);  // then it is absent
+[[nodiscard]] Shape shape_at(const Value& value, std::int64_t unix_ms);  // then only survivors count
+[[nodiscard]] bool has_expired(const Value& value, std::int64_t unix_ms);
+// True if all that lives is the mark of a PERSIST, because the key was deleted elsewhere at the same time.
+[[nodiscard]] bool is_stray_persist(const Value& value);
 [[nodiscard]] Cells slot_of(const Value& value, Kind kind, std::string_view name);
 [[nodiscard]] std::optional<Bytes> text_of(Cells slot);  // nothing: it is empty
 // Those that are not empty, until `visit` gives false.
@@ -85,9 +91,13 @@ class Edit {
 
   void remove_all();
   void remove_all_but(Kind kind);  // and the time to live
+  void remove_expired();           // the time to live, and all that does not survive it
   void remove(Cells cells);
+  // The writes that follow have seen the time to live that ends then. They end with it, even if the hybrid
+  // clock is already past it.
+  void end_with(std::int64_t unix_ms);
   void put(Kind kind, std::string_view name, Bytes text);
-  void expire(std::int64_t unix_ms);  // 0: never. It comes behind the put() of a string
+  void expire(std::int64_t unix_ms);  // 0: never. Call it after the put() of a string
   // Adds the difference between two numbers. An own run goes on only if its serial is above `trusted_above`:
   // an earlier total would take the place of a later one.
   void add(Kind kind, std::string_view name, std::string_view before, std::string_view after,
@@ -102,6 +112,7 @@ class Edit {
   Value* value_;
   Author* author_;
   Value changes_;
+  std::uint64_t latest_time_ = UINT64_MAX;  // see end_with()
   bool has_put_ = false;
   bool has_removed_all_ = false;
 };

@@ -121,7 +121,8 @@ std::expected<node::MakeStateful, std::string> gossip_group(const Config& node, 
   eventual::Settings settings{
       .zone = node.pool.zone,
       .unix_us = [] { return static_cast<std::uint64_t>(api::redis::unix_microseconds()); },
-      .gossip = registry::for_pulse()};
+      .gossip = registry::for_pulse(),
+      .always_writable = true};
   for (const auto& [name, value] : keyspace.options) {
     const auto number = static_cast<std::uint32_t>(value);
     if (name != "n" && name != "r" && name != "w" && name != "max_drift_ms")
