@@ -5,6 +5,7 @@
 import random
 import sys
 import tempfile
+from collections.abc import Callable
 from typing import Any
 
 from cluster import run
@@ -27,17 +28,50 @@ smismember K F F*; scard K; smembers K; spop K C [x]; srandmember K [N]; srandme
 sinter K K*; sunion K K*; sdiff K K*; sinterstore K K K*; sunionstore K K K*; sdiffstore K K K*; sintercard 0|1|2 K K [limit,N]
 nonsense V*; auth V; auth default|other V; client getname; client setname F; unwatch
 '''
-TEMPLATES = [each.split() for each in GRAMMAR.strip().replace('\n', ';').split(';')]
+# What only a log protocol has. Q: mostly a list, Z: a sorted set, W: one whose scores are equal, H: a stream, B: a bitmap,
+# U: a HyperLogLog, S: a score, J: a bound of scores, A: one of members, I: the id of an entry, O: a bound of ids, G: a group,
+# +: an id that rises, LS: many scores and members.
+LOG_GRAMMAR = '''
+lpush Q F F*; rpush Q F F*; rpush Q L; lpushx Q F; rpushx Q V; lpop Q [N]; rpop Q [N]; llen Q; lindex Q N; lset Q N V; lrange Q N N
+ltrim Q N N; linsert Q before|after|x F V; lrem Q N F; lpos Q F [rank,N] [count,N] [maxlen,N]; rpoplpush Q Q
+lmove Q Q left|right|x left|right; lmpop 0|1|2|2 Q Q left|right [count,N]; blpop Q Q* .001|.001|-1|x; brpop Q .001
+blmove Q Q left|right left|right .001; brpoplpush Q Q .001; blmpop .001 2 Q Q left|right [count,N]
+zadd Z S F S,F*; zadd Z [nx|xx] [gt|lt] [ch] [incr] S F; zadd Z LS; zadd W 0 F 0,F*; zincrby Z S F; zrem Z F F*; zrem Z L; zcard Z
+zscore Z F; zmscore Z F F*; zrank Z F; zrevrank Z F; zcount Z J J; zlexcount W A A; zpopmin Z [N]; zpopmax Z [N]; bzpopmin Z Z* .001
+bzpopmax Z .001; zmpop 1|2|2 Z Z min|max [count,N]; bzmpop .001 1 Z min|max [count,N]; zrandmember Z [N]; zscan Z 0 count 1000 [match,P]
+zrange Z N N [rev] [withscores] [limit,N,N]; zrange Z J J byscore [rev] [withscores] [limit,N,N]; zrange W A A bylex [rev] [limit,N,N]
+zrevrange Z N N [withscores]; zrangebyscore Z J J [withscores] [limit,N,N]; zrevrangebyscore Z J J [withscores] [limit,N,N]
+zrangebylex W A A [limit,N,N]; zrevrangebylex W A A [withscores]; zrangestore Z Z N N [rev]; zremrangebyrank Z N N
+zremrangebyscore Z J J; zremrangebylex W A A; zunion 2 Z Z|a [weights,2,-1] [aggregate,min|aggregate,max] [withscores]
+zinter 0|1|2|2 Z Z|a [weights,.5,x|weights,3,0] [withscores]; zdiff 2 Z Z|a [withscores]; zunionstore Z 2 Z Z|a; zinterstore Z 2 Z Z
+zdiffstore Z 2 Z Z; zintercard 2 Z Z [limit,N]; sadd a F F*; type Q|Z|H; del Q|Z|H|B; rename Q Q; copy Q Q [db,1] [replace]
+copy Z Z replace; move Q 0|1|16; sort Q|Z [alpha] [desc] [limit,N,N] [get,#,get,w*] [store,q1]; sort_ro Q by w* [desc]; sort_ro W by nosort [desc]
+xadd H [nomkstream] [maxlen,N|minid,I] + F V; xadd H + F V F,V*; xadd H + F V; xadd H I F V; xlen H; xrange H O O [count,N]
+xrevrange H O O [count,N]; xdel H I I*; xtrim H maxlen,N|minid,I; xread [count,N] [block,1] streams H H I|$ I; xsetid H +|I
+xgroup create H G 0|0|$|I [mkstream]; xgroup create H G 0 mkstream; xgroup setid H G 0|$|I [entriesread,N]; xgroup destroy H G
+xgroup createconsumer|delconsumer H G F; xreadgroup group G F [count,N] [block,1] [noack] streams H >|>|>|0|I
+xreadgroup group G f|g count 2 streams H >; xack H G I I*; xpending H G; xpending H G O O N [f]; xinfo stream|groups H
+xclaim H G f|g 0|99999999 I I* [force] [justid] [retrycount,N]; xautoclaim H G f|g 0|99999999 O [count,N] [justid]; xinfo consumers H G
+setbit B N 0|1|1|2; getbit B N; bitcount B [N,N|N,N,bit|N]; bitpos B 0|1|2 [N|N,N|N,N,bit]; bitop and|or|xor|not B B B*; get B; set B V
+bitfield B [overflow,sat|overflow,fail] set,i5,N,N|incrby,u3,#2,N|set,u8,3,N|incrby,i64,1,N get u4|i9|u64 N; bitfield_ro B get i7 N
+set w1|w2 N; pfadd U F*; pfcount U U*; pfmerge U U*; publish F V; spublish F V
+'''
+TEMPLATES, LOG_TEMPLATES = ([each.split() for each in text.strip().replace('\n', ';').split(';')] for text in (GRAMMAR, LOG_GRAMMAR))
+SCRIPTS_AND_CHANNELS = {'eval', 'eval_ro', 'evalsha', 'evalsha_ro', 'script', 'subscribe', 'unsubscribe', 'psubscribe',
+                        'punsubscribe', 'ssubscribe', 'sunsubscribe', 'pubsub', 'wait'}  # see redis_queues_test.py
 NOT_IN_TRANSACTIONS = ('select', 'auth', 'client')  # Quorate refuses these there
 UNORDERED = ('keys', 'hkeys', 'hvals', 'smembers', 'sinter', 'sunion', 'sdiff', 'spop')
 ATOMIC = {'append', 'getdel', 'getset', 'hsetnx', 'msetnx', 'rename', 'renamenx', 'sdiffstore', 'setnx', 'setrange', 'sinterstore',
           'smove', 'spop', 'sunionstore', 'multi', 'exec', 'discard', 'watch'}  # refused under gossip
-UNTRIED = {'command', 'config', 'delex', 'hello', 'info', 'quit', 'quorate', 'reset', 'time'}
+UNTRIED = {'command', 'config', 'delex', 'hello', 'info', 'quit', 'quorate', 'reset', 'role', 'time'}
+NOT_UNDER_GOSSIP = ATOMIC | SCRIPTS_AND_CHANNELS | ({each[0] for each in LOG_TEMPLATES} - {each[0] for each in TEMPLATES})
 seeds = range(1, 7)
 
 
 class Generator:
-    def __init__(self, seed: int) -> None:
+    def __init__(self, seed: int, templates: list[list[str]]) -> None:
+        self.templates = templates
+        self.last_id = 0
         self.random = random.Random(seed)
         self.lengths = self.random.sample(range(1, 100_000), 10_000)  # no two ends are near each other
 
@@ -58,12 +92,26 @@ class Generator:
             return [word for part in token.split(',') for word in self.words(part)]
         if token == 'L':
             return list(self.random.sample(range(300), 200))
+        if token == 'LS':
+            return [word for member in self.words('L') for word in (self.random.randrange(-20, 20), member)]
+        if token == '+':
+            self.last_id += 1
+            return [pick([f'{self.last_id // 4}-{self.last_id % 4}', f'{self.last_id // 4}-*'])]
+        if token == 'I':
+            near = max(self.last_id - self.random.randrange(12), 0)
+            return [pick([f'{near // 4}-{near % 4}'] * 6 + [near // 4, 0, 'x'])]
+        if token == 'O':
+            return [pick(['-', '+', *self.words('I'), f"({self.words('I')[0]}"])]
         if token in ('T', 'M', 'D', 'E'):
             return [self.time(1 if token in 'TD' else 1000, 4_000_000_000 if token in 'DE' else 0)]
         choices: dict[str, list[object]] = {
             'K': ['a', 'b', 'c', 'ab', 'A', '', 'k\r\n\0[é'], 'F': ['f', 'g', 'h', 1, 2, '', 'f g', 'long' * 250],
             'V': ['', 'v', 'text\r\n', 7, '007', ' 1', 'x' * 1500], 'X': ['float', 'floats'], 'Y': ['f', 'g'],
             'N': [0, 1, 2, -1, -3, 10, -100, 100, 'x', '+1', '', '-0', 2**63], 'C': [0, 1000, 1000, 'x'],
+            'Q': ['q1', 'q2'] * 8 + ['a'], 'Z': ['z1', 'z2'] * 8 + ['q1'], 'W': ['w'], 'H': ['h1'] * 12 + ['h2', 'z1'],
+            'B': ['b1', 'b2'] * 8 + ['q1'], 'U': ['u1', 'u2'] * 8 + ['q1'], 'G': ['g1'] * 4 + ['g2'],
+            'S': [0, 1, 1, -2, 2.5, 0.1, '1e20', 'inf', '-inf', 'x', 'nan'], 'J': ['-inf', '+inf', 0, 1, '(1', '(-2', 2.5, 10, 'x'],
+            'A': ['-', '+', '[f', '(f', '[g', '(h', '[', 'x'],
             'R': [1, '-2.5', '.25', '1e2', '+3.', '5E-1', 'x', '', '1 '],
             'P': ['*', 'a*', '?', '[a-c]', '[^a]*', '*b', '\\a', '[c-a', '1?', '*\\[*', '[]', '[\\]f]', '*[0-4]*9']}
         if token in choices:
@@ -71,10 +119,10 @@ class Generator:
         return [token.upper() if self.random.random() < 0.3 else token]
 
     def command(self) -> Line:
-        line = [word for token in self.random.choice(TEMPLATES) for word in self.words(token)]
+        line = [word for token in self.random.choice(self.templates) for word in self.words(token)]
         if line[0] in ('incrby', 'decrby', 'hincrby') and self.random.random() < 0.4:
             line[-1] = self.random.choice([2**63 - 1, -2**63])
-        if self.random.random() < 0.03 and str(line[0]).lower() not in ('client', 'spop', 'hscan', 'sscan', 'scan'):
+        if self.random.random() < 0.03 and str(line[0]).lower() not in ('client', 'spop', 'hscan', 'sscan', 'scan', 'xgroup', 'xinfo'):
             line = line[:-1] or line
         return line
 
@@ -105,10 +153,16 @@ def normal(line: Line, reply: tuple[str, Any]) -> object:
     if name == 'hgetall':
         return kind, in_pairs(value)
     if name.endswith('scan'):
-        return value[0], (in_pairs if name == 'hscan' else sorted)(value[1][1])
+        return value[0], (in_pairs if name in ('hscan', 'zscan') else sorted)(value[1][1])
     if name in ('hrandfield', 'srandmember') and line[2:3] == [1000]:
         return kind, in_pairs(value) if len(line) == 4 and value and value[0][0] == '$' else sorted(value)
-    if name in ('hrandfield', 'srandmember', 'randomkey'):
+    if name == 'xinfo' and str(line[1]).lower() == 'stream':
+        return kind, value[:2] + value[6:]  # without the size of Redis's radix tree
+    if name == 'xinfo' and str(line[1]).lower() == 'consumers':
+        return kind, [each[1][:5] for each in value]  # without how long they have been idle
+    if name == 'xpending' and len(line) > 3:
+        return kind, [each[1][:2] + each[1][3:] for each in value]
+    if name in ('hrandfield', 'srandmember', 'zrandmember', 'randomkey'):
         return kind, len(value) if kind == '*' else 0
     return reply
 
@@ -117,7 +171,13 @@ def same(line: Line, ours: tuple[str, Any], theirs: tuple[str, Any]) -> bool:
     name = str(line[0]).lower()
     if name.endswith(('ttl', 'expiretime')) and ours[0] == theirs[0] == ':' and min(ours[1], theirs[1]) > 0:
         return bool(abs(ours[1] - theirs[1]) < (600_000 if name.startswith('p') else 600))
+    if name.startswith(('z', 'bz')):  # Quorate has no score -0
+        return str(normal(line, ours)) == str(normal(line, theirs)).replace("'-0'", "'0'")
     return normal(line, ours) == normal(line, theirs)
+
+
+def is_beyond_best_effort(line: Line) -> bool:
+    return str(line[0]).lower() in ('watch', 'keys', 'scan', 'dbsize', 'randomkey')  # the last four only within MULTI
 
 
 def needs_log(line: Line) -> bool:
@@ -125,9 +185,10 @@ def needs_log(line: Line) -> bool:
     return words[0] in ATOMIC or (words[0] == 'set' and bool({'nx', 'xx', 'get'} & set(words[3:])))
 
 
-def compare(nodes: list[int], real: int, seed: int, merges: bool = False) -> set[str]:
+def compare(nodes: list[int], real: int, seed: int, templates: list[list[str]],
+            refused: Callable[[Line], bool] = lambda _: False) -> set[str]:
     """Two clients take turns, at the first and the last node. Gives the commands that succeeded."""
-    generator = Generator(seed)
+    generator = Generator(seed, templates)
     pairs = [[Client(port), Client(real)] for port in (nodes[0], nodes[-1])]
     for client in pairs[0]:
         client('flushall')
@@ -136,7 +197,7 @@ def compare(nodes: list[int], real: int, seed: int, merges: bool = False) -> set
     succeeded = set()
     for _ in range(300):
         lines, pair = generator.pipeline(), generator.random.choice(pairs)
-        lines = [line for line in lines if not (merges and needs_log(line))] or [['ping']]
+        lines = [line for line in lines if not refused(line)] or [['ping']]
         if str(lines[-1][0]).startswith('flush'):
             for each in (*pairs[0], *pairs[1]):
                 each('unwatch')
@@ -155,18 +216,24 @@ def compare(nodes: list[int], real: int, seed: int, merges: bool = False) -> set
 
 
 def generated_commands_get_the_same_replies() -> None:
-    succeeded = set().union(*(compare([both[0]], both[1], seed) for seed in seeds))
+    succeeded = set().union(*(compare([both[0]], both[1], seed, each) for seed in seeds for each in (TEMPLATES, LOG_TEMPLATES)))
     untried = set(Client(both[0])('command', 'list')) - succeeded
-    assert untried <= UNTRIED, untried
+    assert untried <= UNTRIED | SCRIPTS_AND_CHANNELS, untried
 
 
 def generated_commands_get_the_same_replies_under_gossip() -> None:
     with dev_cluster('--protocol', 'gossip') as (_, ports):
-        succeeded = set().union(*(compare(ports, both[1], seed, merges=True) for seed in seeds[:3]))
+        succeeded = set().union(*(compare(ports, both[1], seed, TEMPLATES, needs_log) for seed in seeds[:3]))
         client = Client(ports[0])
-        assert set(client('command', 'list')) - succeeded <= UNTRIED | ATOMIC
-        for name, arity, *_flags in client('command', 'info', *ATOMIC):
+        assert set(client('command', 'list')) - succeeded <= UNTRIED | NOT_UNDER_GOSSIP
+        for name, arity, *_flags in client('command', 'info', *NOT_UNDER_GOSSIP):
             assert 'protocol raft' in client.refusal(name, *['k'] * (abs(arity) - 1)), name
+
+
+def with_best_effort_gossip_gives_them_for_all_but_watch() -> None:
+    with tempfile.TemporaryDirectory() as place, Node(place, 'n1', 'protocol = "gossip"\noptions.best_effort = 1') as ring:
+        succeeded = set().union(*(compare([ring.port], both[1], seed, TEMPLATES, is_beyond_best_effort) for seed in seeds[:3]))
+        assert ATOMIC - succeeded == {'watch'} and 'protocol raft' in Client(ring.port).refusal('watch', 'k')
 
 
 def every_command_of_redis_is_there_or_refused_with_a_reason() -> None:
@@ -197,5 +264,5 @@ if __name__ == '__main__':
     with tempfile.TemporaryDirectory() as folder, Node(folder, 'n1') as node, real_redis(folder) as real:
         both = (node.port, real)
         sys.exit(run([generated_commands_get_the_same_replies, generated_commands_get_the_same_replies_under_gossip,
-                      every_command_of_redis_is_there_or_refused_with_a_reason,
+                      with_best_effort_gossip_gives_them_for_all_but_watch, every_command_of_redis_is_there_or_refused_with_a_reason,
                       broken_requests_get_the_same_replies]))

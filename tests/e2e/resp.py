@@ -38,7 +38,7 @@ class Client:
         if not line.endswith('\r\n'):
             raise ConnectionError('closed')
         kind, text = line[0], line[1:-2]
-        if kind in '+-':
+        if kind in '+-,#(':
             return kind, text
         if kind == ':':
             return kind, int(text)

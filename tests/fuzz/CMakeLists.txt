@@ -3,7 +3,7 @@
 set(targets agreement backup client codec config frame gateway grpc http log model replica schedule snapshot state text
             tls wal yaml)
 list(APPEND targets signed_batch receipt)
-list(APPEND targets check_answer dns service_file resp ethereum_transaction evm chain ring)
+list(APPEND targets check_answer dns service_file resp redis_script ethereum_transaction evm chain ring)
 set(libraries
   quorate_registry quorate_standalone quorate_replica quorate_net quorate_http quorate_etcd_api quorate_etcd_model quorate_verbs
   quorate_server_config quorate_storage quorate_client quorate_tls tls_authority)

@@ -4,6 +4,7 @@
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
+#include "http/refusal.h"
 #include "tls/aside.h"
 
 namespace quorate::http {
@@ -109,7 +110,13 @@ void Listener::adopt(Tcp::socket socket) {
                     " file descriptors are in use, the rest is for the log, the state and the "
                     "other members; allow more open files (ulimit -n, LimitNOFILE=)");
   }
-  if (!admits()) return;
+  if (!admits()) {
+    const auto* explains = dynamic_cast<const ExplainsRefusal*>(hub_.handler);
+    if (explains == nullptr || tls_ != nullptr || shut_down_ || closed_) return;
+    const std::string_view why = explains->too_many_clients();
+    (void)::send(socket.native_handle(), why.data(), why.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    return;
+  }
   set_options(socket);
   begin(std::make_shared<Connection>(hub_, std::move(socket), tls_));
 }

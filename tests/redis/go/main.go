@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -44,7 +43,7 @@ func commands(address string, protocol int) {
 	expect("SET NX", client.SetNX(ctx, "lock", "me", 50*time.Millisecond).Val(), !gossip)
 	for client.Exists(ctx, "lock").Val() != 0 {
 	}
-	expect("LPUSH", strings.Contains(client.LPush(ctx, "l", "x").Err().Error(), "Quorate has no lists"), true)
+	expect("LPUSH", client.LPush(ctx, "l", "x").Err() == nil, true)
 }
 
 func main() {

@@ -16,7 +16,7 @@ async function commands(protocol) {
   assert.equal(new Set(members).size, 300);
   assert.equal(await redis.set('lock', 'me', 'PX', 50, ...(gossip ? [] : ['NX'])), 'OK');
   while (await redis.exists('lock'));
-  await assert.rejects(redis.lpush('l', 'x'), /Quorate has no lists/);
+  assert.ok(await redis.lpush('l', 'x') > 0);
   await redis.quit();
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "redis/model/batch.h"
+#include "redis/model/signals.h"
 #include "redis/model/state.h"
 #include "replica/operations.h"
 #include "storage/backup.h"
@@ -75,6 +76,13 @@ class Backend {
 
   virtual void write(models::redis::Batch batch, Answered done) = 0;
   virtual void read(models::redis::Batch batch, Answered done) = 0;  // none of its commands writes
+
+  // Under gossip: whether commands that need a log are accepted all the same, with weaker promises.
+  [[nodiscard]] virtual bool best_effort() const { return false; }
+  // Under a log protocol. The first tells in words which member lacks the commands with flag::added.
+  [[nodiscard]] virtual std::expected<void, std::string> all_have_added_commands() const { return {}; }
+  [[nodiscard]] virtual std::string event_classes() const { return {}; }
+  virtual void listen(const std::shared_ptr<models::redis::SignalListener>& /*listener*/) {}
 
   [[nodiscard]] virtual const models::redis::State& state() const = 0;  // of this node's copy
   [[nodiscard]] virtual Standing standing() const = 0;

@@ -85,10 +85,16 @@ void Conversation::select(Words words) {
 }
 
 std::string Conversation::described() const {
+  // Clients parse this line, and fail if a field is missing. What has no counterpart here is 0.
+  const char* flags = blocked() ? "b" : subscribed() ? "P" : transaction_ ? "x" : "N";
   return fmt::format(
-      "id={} addr={} name={} age={} db={} omem={} user=default resp={} lib-name={} lib-ver={}\n", id_,
-      connection_.transport().remote(), name_, (http::Clock::now() - begun_) / 1s, database_, unread_,
-      reply_.resp3 ? 3 : 2, library_, library_version_);
+      "id={} addr={} fd=0 name={} age={} idle=0 flags={} db={} sub={} psub={} ssub={} multi=-1 qbuf={} "
+      "qbuf-free=0 "
+      "argv-mem=0 multi-mem=0 obl=0 oll=0 omem={} tot-mem={} events=r cmd=NULL user=default redir=-1 resp={} "
+      "lib-name={} lib-ver={}\n",
+      id_, connection_.transport().remote(), name_, (http::Clock::now() - begun_) / 1s, flags, database_,
+      subscriptions_[0].size(), subscriptions_[1].size(), subscriptions_[2].size(), input_.size(), unread_,
+      counted_arriving_ + unread_, reply_.resp3 ? 3 : 2, library_, library_version_);
 }
 
 void Conversation::no_subcommand(Words words, std::string_view there_are) {
@@ -114,13 +120,63 @@ void Conversation::client(Words words) {
     std::string lines;
     for (const auto& [id, each] : port_.conversations) lines += each->described();
     reply_.verbatim(lines);
+  } else if (is(words[1], "kill") && words.size() > 2) {
+    kill_clients(words);
+  } else if (asks("unblock", 3) || (asks("unblock", 4) && is(words[3], "timeout"))) {
+    unblock_client(words);
+  } else if ((asks("no-evict", 3) || asks("no-touch", 3)) && (is(words[2], "on") || is(words[2], "off"))) {
+    reply_.ok();  // neither clients nor keys are ever evicted
   } else {
-    no_subcommand(words, "CLIENT ID, GETNAME, SETNAME, SETINFO, INFO and LIST");
+    no_subcommand(words,
+                  "CLIENT ID, GETNAME, SETNAME, SETINFO, INFO, LIST, KILL, UNBLOCK, NO-EVICT and NO-TOUCH");
   }
+}
+
+// Of this node's clients.
+void Conversation::kill_clients(Words words) {
+  const bool old_form = words.size() == 3;
+  if (!old_form && words.size() % 2 != 0) return reply_.error("ERR syntax error");
+  auto chosen = port_.conversations;
+  const auto keep = [&chosen](const auto& wanted) {
+    std::erase_if(chosen, [&wanted](const auto& each) { return !wanted(*each.second); });
+  };
+  bool spares_itself = !old_form;
+  for (std::size_t at = old_form ? 1 : 2; at < words.size(); at += 2) {
+    const std::string_view value = words[at + 1];
+    if (old_form || is(words[at], "addr")) {
+      keep([value](const Conversation& each) { return each.connection_.transport().remote() == value; });
+    } else if (is(words[at], "id")) {
+      keep([value](const Conversation& each) { return std::to_string(each.id_) == value; });
+    } else if (is(words[at], "type") && (is(value, "normal") || is(value, "pubsub"))) {
+      keep([value](const Conversation& each) { return each.subscribed() == is(value, "pubsub"); });
+    } else if (is(words[at], "skipme") && (is(value, "yes") || is(value, "no"))) {
+      spares_itself = is(value, "yes");
+    } else {
+      return reply_.error(
+          "ERR syntax error. Quorate has the filters ADDR, ID, TYPE normal, TYPE pubsub and SKIPME");
+    }
+  }
+  if (spares_itself) chosen.erase(id_);
+  for (const auto& [id, each] : chosen) each == this ? void(ended_ = true) : each->hang_up();
+  if (!old_form) return reply_.count(chosen.size());
+  chosen.empty() ? reply_.error("ERR No such client") : reply_.ok();
+}
+
+void Conversation::unblock_client(Words words) {
+  const auto id = models::redis::integer_of(words[2]);
+  if (!id) return reply_.error("ERR value is not an integer or out of range");
+  const auto found = port_.conversations.find(static_cast<std::uint64_t>(*id));
+  const bool waits = found != port_.conversations.end() && found->second != this && found->second->blocked();
+  if (waits) {
+    found->second->blocking_->deadline = http::Clock::now();
+    found->second->check_blocking_at(http::Clock::now());
+  }
+  reply_.count(waits ? 1 : 0);
 }
 
 void Conversation::reset(Words /*words*/) {
   transaction_.reset();
+  end_subscriptions();
   watching_ = {};
   database_ = r_ = w_ = n_ = 0;
   name_.clear();

@@ -23,17 +23,26 @@ std::span<const Conversation::Own> Conversation::own_commands() {
       {{"auth", -2, before_login}, &Conversation::auth},
       {{"client", -2}, &Conversation::client},
       {{"command", -1}, &Conversation::command},
-      {{"config", -2}, &Conversation::config},
+      {{"config", -2, after_others}, &Conversation::config},
       {{"discard", 1, in_transaction}, &Conversation::discard},
       {{"exec", 1, in_transaction}, &Conversation::exec},
       {{"hello", -1, before_login}, &Conversation::hello},
       {{"info", -1, after_others}, &Conversation::info},
       {{"multi", 1, in_transaction}, &Conversation::multi},
+      {{"psubscribe", -2, after_others | flag::added}, &Conversation::subscribe},
+      {{"pubsub", -2, after_others | flag::added}, &Conversation::pubsub},
+      {{"punsubscribe", -1, after_others | flag::added}, &Conversation::unsubscribe},
       {{"quit", -1, before_login | in_transaction}, &Conversation::quit},
       {{"quorate", -2, after_others}, &Conversation::administer},
       {{"reset", 1, before_login | in_transaction}, &Conversation::reset},
+      {{"role", 1}, &Conversation::role},
       {{"select", 2}, &Conversation::select},
+      {{"ssubscribe", -2, after_others | flag::added, 1, -1, 1}, &Conversation::subscribe},
+      {{"subscribe", -2, after_others | flag::added}, &Conversation::subscribe},
+      {{"sunsubscribe", -1, after_others | flag::added, 1, -1, 1}, &Conversation::unsubscribe},
       {{"time", 1, after_others}, &Conversation::time},
+      {{"unsubscribe", -1, after_others | flag::added}, &Conversation::unsubscribe},
+      {{"wait", 3, after_others | flag::added}, &Conversation::wait},
       {{"watch", -2, in_transaction, 1, -1, 1}, &Conversation::watch},
   };
   return all;
@@ -51,6 +60,8 @@ Conversation::Conversation(Port& port, http::Connection& connection)
 Conversation::~Conversation() {
   *alive_ = false;
   end_backup();
+  end_blocking();
+  end_subscriptions();
   port_.conversations.erase(id_);
   port_.backlog->bytes -= counted_unread_;
   connection_.hub().arriving -= counted_arriving_;
@@ -73,11 +84,21 @@ bool Conversation::produce(std::string& out, std::size_t about) {
 
 bool Conversation::over() const {
   const bool heard_all = ended_ || (input_ended_ && input_.empty() && deferred_ == nullptr);
-  return heard_all && idle() && unread_ == 0;
+  return heard_all && queue_.empty() && !waiting_ && unread_ == 0;
 }
 
 // What a client has sent is executed, also if it does not wait for the replies.
-bool Conversation::outlives_input() { return !std::exchange(input_ended_, true) && !over(); }
+// But a client that has gone must not be given an element later.
+bool Conversation::outlives_input() {
+  if (std::exchange(input_ended_, true)) return false;
+  check_blocking();
+  return !over();
+}
+
+void Conversation::begin_shutdown() {
+  ended_ = shutting_down_ = true;
+  if (blocking_ && blocking_->asleep) check_blocking_at(http::Clock::now());
+}
 
 // Hears and submits for as long as either gets anywhere. A backend may answer from within.
 void Conversation::advance() {
@@ -86,7 +107,7 @@ void Conversation::advance() {
     std::string_view rest = input_;
     hear(rest);
     input_.erase(0, ended_ ? input_.size() : input_.size() - rest.size());
-    submitted = in_flight_ == 0 && !queue_.empty() && !crowded();
+    submitted = in_flight_ == 0 && !queue_.empty() && !crowded() && !(blocking_ && blocking_->asleep);
     if (submitted) submit();
   }
   advancing_ = false;
@@ -152,10 +173,11 @@ void Conversation::dispatch() {
     return drop("it speaks HTTP, and this port is for Redis's clients");
   ++port_.counts.commands;
   const models::redis::Spec* spec = models::redis::find_spec(words[0]);
-  if (spec == nullptr) {
+  if (spec == nullptr || spec->has(flag::internal)) {
     const auto all = own_commands();
     const auto own = std::ranges::find_if(all, [&words](const Own& each) { return is(words[0], each.name); });
     if (!admits(own == all.end() ? nullptr : &*own, words)) return;
+    if (answers_as_subscriber(*own, words) || (port_.settings.merges && refuses_added(*own))) return;
     if (refuses_to_merge(*own, own->has(in_transaction) && !own->has(before_login))) return;
     if (transaction_ && !own->has(in_transaction))
       return refuse("ERR Command not allowed inside a transaction. Send it before MULTI");
@@ -167,12 +189,41 @@ void Conversation::dispatch() {
     return;
   }
   if (!admits(spec, words)) return;
+  if (answers_as_subscriber(*spec, words) || refuses_added(*spec)) return;
   if (refuses_to_merge(*spec, port_.settings.merges && needs_log(*spec, words))) return;
-  if (transaction_) return add_to_transaction(spec->flags);
-  if (spec->name == "unwatch") watching_ = {};
-  if (spec->handler.stateless != nullptr) return spec->handler.stateless(words, reply_);
-  enqueue({Request::Kind::command, database_, reply_.resp3, Bytes::copy(reader_.packed())}, spec->flags,
-          reader_.packed().size());
+  if (spec->name.ends_with("publish")) {
+    const std::string name = "counted-" + std::string(spec->name);
+    const std::string receivers =
+        std::to_string(port_.audience->receivers(words[1], spec->name == "spublish"));
+    return accept(models::redis::packed(std::array<std::string_view, 4>{name, words[1], words[2], receivers}),
+                  spec->flags);
+  }
+  if (!transaction_ && spec->name == "unwatch") watching_ = {};
+  if (!transaction_ && spec->handler.stateless != nullptr) return spec->handler.stateless(words, reply_);
+  const bool waits = spec->has(flag::blocks) && !models::redis::awaited_keys(spec->name, words).empty();
+  accept(reader_.packed(), waits ? spec->flags : spec->flags & ~flag::blocks);
+}
+
+void Conversation::accept(std::string_view command, unsigned flags) {
+  if (transaction_) return add_to_transaction(command, flags);
+  enqueue({Request::Kind::command, database_, reply_.resp3, Bytes::copy(command)}, flags, command.size());
+}
+
+// A member of release 0.3 would answer such a command with an error, and its state would then differ.
+bool Conversation::refuses_added(const Signature& command) {
+  if (!command.has(flag::added)) return false;
+  if (port_.settings.merges) {
+    refuse(
+        fmt::format("ERR '{}' is not available under gossip, which has only strings, counters, hashes and "
+                    "sets. Use a keyspace "
+                    "with protocol raft for it",
+                    command.name));
+    return true;
+  }
+  const auto able = port_.backend.all_have_added_commands();
+  if (!able)
+    refuse(fmt::format("ERR '{}' needs release 0.4 at every member: {}", command.name, able.error()));
+  return !able;
 }
 
 bool Conversation::admits(const Signature* command, Words words) {
@@ -191,6 +242,14 @@ bool Conversation::admits(const Signature* command, Words words) {
 // A client may send a whole transaction before it reads the reply to MULTI, in any number of packets. So all
 // commands are refused until EXEC or DISCARD: the client does not expect them to be run one by one.
 bool Conversation::refuses_to_merge(const Signature& command, bool needs_log) {
+  if (port_.backend.best_effort()) {
+    const bool refused = command.name == "watch" || (transaction_ && command.has(flag::walks));
+    if (refused)
+      refuse(fmt::format(
+          "ERR '{}' can not be part of a transaction under gossip. Use a keyspace with protocol raft for it",
+          command.name));
+    return refused;
+  }
   if (!port_.settings.merges || command.has(before_login) || !(needs_log || transaction_)) return false;
   const bool with_options = command.name == "set" || command.name == "delex";
   reply_.error(fmt::format(
@@ -226,10 +285,11 @@ void Conversation::submit() {
   std::size_t bytes = 0;
   for (const Queued& each : queue_) {
     flags |= each.flags;
-    if (!batch.requests.empty() && (flags & apart) == apart) break;
-    batch.requests.push_back(each.request);
+    const bool blocks = (each.flags & flag::blocks) != 0;  // it goes alone
+    if (!batch.requests.empty() && (blocks || (flags & apart) == apart)) break;
+    batch.requests.push_back(blocks ? next_attempt() : each.request);
     bytes += each.bytes;
-    if (batch.requests.size() == requests_of_a_batch || bytes >= bytes_of_a_batch) break;
+    if (blocks || batch.requests.size() == requests_of_a_batch || bytes >= bytes_of_a_batch) break;
   }
   in_flight_ = batch.requests.size();
   const bool writes = std::any_of(queue_.begin(), queue_.begin() + std::ssize(batch.requests),
@@ -245,6 +305,7 @@ void Conversation::answered(const replica::Outcome<models::redis::Result>& outco
   const std::size_t asked = std::exchange(in_flight_, 0);
   connection_.flush_soon();
   if (queue_.empty()) return;  // the client was dropped
+  if (blocking_ && keeps_waiting(outcome)) return advance();
   if (!outcome || outcome->ends.empty()) {
     ++port_.counts.failed_batches;
     Reply error;
@@ -294,11 +355,18 @@ void Conversation::send_reply() {
 // Without another word, and without what it has asked for.
 void Conversation::drop(const std::string& why) {
   connection_.hub().report(connection_.transport().remote(), why);
-  queue_.clear();
   output_ = {};
-  queued_bytes_ = unread_ = 0;
+  unread_ = 0;
+  hang_up();
+}
+
+void Conversation::hang_up() {
+  if (blocking_) blocking_->asleep = false;  // so that its timer does nothing
+  queue_.clear();
+  queued_bytes_ = 0;
   waiting_ = false;
   ended_ = true;
+  connection_.flush_soon();
 }
 
 }  // namespace quorate::api::redis

@@ -6,15 +6,19 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include <boost/asio/steady_timer.hpp>
+
 #include "http/connection.h"
 #include "http/output_queue.h"
 #include "redis/api/port.h"
 #include "redis/api/request_reader.h"
+#include "redis/model/blocking.h"
 #include "redis/model/table.h"
 #include "storage/seal.h"
 
@@ -34,12 +38,20 @@ class Conversation final : public http::Session {
   bool received(std::string_view data) override;
   bool produce(std::string& out, std::size_t about) override;
   [[nodiscard]] bool over() const override;
-  [[nodiscard]] bool idle() const override { return queue_.empty() && !waiting_; }
+  [[nodiscard]] bool idle() const override { return queue_.empty() && !waiting_ && !subscribed(); }
   [[nodiscard]] bool reading_head() const override { return false; }
   void tick(http::Clock::time_point /*now*/) override {}
-  void begin_shutdown() override { ended_ = true; }
+  void begin_shutdown() override;
   bool outlives_input() override;
   [[nodiscard]] http::Clock::time_point next_tick() const override { return http::Clock::time_point::max(); }
+
+  // For the audience. None of them reaches the backend, or ends the conversation, before it returns.
+  void push(Words words);
+  void wake();
+  void hang_up();  // after the replies that it has
+
+  [[nodiscard]] bool subscribed() const;
+  [[nodiscard]] bool blocked() const { return blocking_ != nullptr; }
 
  private:
   // A command that the connection answers itself.
@@ -67,6 +79,23 @@ class Conversation final : public http::Session {
     std::size_t bytes = 0;
     bool failed = false;  // a WATCH, so EXEC can not know that nothing has changed
   };
+  struct Blocking {
+    static constexpr http::Clock::time_point never = http::Clock::time_point::max();
+    explicit Blocking(boost::asio::io_context& io) : timer(io) {}
+
+    std::uint64_t token = 0;   // its name in the queues of the state
+    std::uint64_t ticket = 0;  // its place in the audience
+    std::string command;
+    std::vector<std::string> keys;
+    bool has_place = false;  // in those queues
+    bool asleep = false;
+    bool woken = false;  // a key has become ready since the last attempt was sent
+    http::Clock::time_point begun = http::Clock::now();
+    http::Clock::time_point deadline = never;
+    http::Clock::time_point overtake_at = never;
+    http::Clock::time_point renew_at = never;
+    boost::asio::steady_timer timer;
+  };
   struct Saving {
     std::unique_ptr<Backup> writer;
     storage::Sha256 checksum = {};
@@ -80,7 +109,9 @@ class Conversation final : public http::Session {
   void dispatch();
   [[nodiscard]] bool admits(const Signature* command, Words words);
   [[nodiscard]] bool refuses_to_merge(const Signature& command, bool needs_log);
+  [[nodiscard]] bool refuses_added(const Signature& command);
   void refuse(std::string_view error);
+  void accept(std::string_view command, unsigned flags);
   void enqueue(Request request, unsigned flags, std::size_t bytes);
   void submit();
   void answered(const replica::Outcome<models::redis::Result>& outcome);
@@ -94,14 +125,35 @@ class Conversation final : public http::Session {
   void exec(Words words);
   void discard(Words words);
   void watch(Words words);
-  void add_to_transaction(unsigned flags);
+  void add_to_transaction(std::string_view command, unsigned flags);
   void note_watched(const Bytes& reply);
+
+  // waiting.cc
+  [[nodiscard]] Request next_attempt();
+  [[nodiscard]] bool keeps_waiting(const replica::Outcome<models::redis::Result>& outcome);
+  void check_blocking();
+  void check_blocking_at(http::Clock::time_point when);
+  void end_blocking();
+
+  // channels.cc
+  void subscribe(Words words);
+  void unsubscribe(Words words);
+  void pubsub(Words words);
+  [[nodiscard]] std::set<std::string>& subscriptions(Subscription kind) {
+    return subscriptions_.at(static_cast<std::size_t>(kind));
+  }
+  [[nodiscard]] bool answers_as_subscriber(const Signature& command, Words words);
+  void confirm_subscription(std::string_view command, const std::string* name);
+  void end_subscription(Subscription kind, const std::string& name);
+  void end_subscriptions();
 
   // connection_commands.cc
   void auth(Words words);
   void hello(Words words);
   void select(Words words);
   void client(Words words);
+  void kill_clients(Words words);
+  void unblock_client(Words words);
   void reset(Words words);
   void quit(Words words);
   [[nodiscard]] bool log_in(std::string_view user, std::string_view password);
@@ -114,6 +166,9 @@ class Conversation final : public http::Session {
   void config(Words words);
   void command(Words words);
   void time(Words words);
+  void set_config(Words words);
+  void role(Words words);
+  void wait(Words words);
 
   // administration.cc
   void administer(Words words);
@@ -147,6 +202,7 @@ class Conversation final : public http::Session {
   bool input_ended_ = false;
   bool ended_ = false;  // no more commands are heard
   bool advancing_ = false;
+  bool shutting_down_ = false;
 
   bool logged_in_;
   std::uint8_t database_ = 0;
@@ -158,6 +214,9 @@ class Conversation final : public http::Session {
   std::string library_version_;
   std::optional<Transaction> transaction_;
   Watching watching_;
+  std::unique_ptr<Blocking> blocking_;  // the first of the queue
+  std::array<std::set<std::string>, 3> subscriptions_;
+  std::size_t subscription_bytes_ = 0;
   std::unique_ptr<Saving> backup_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -11,35 +11,20 @@ struct LeftOut {
 };
 
 constexpr LeftOut left_out[] = {
-    {" blmove blmpop blpop brpop brpoplpush lindex linsert llen lmove lmpop lpop lpos lpush lpushx lrange "
-     "lrem "
-     "lset ltrim rpop rpoplpush rpush rpushx ",
-     "Quorate has no lists. It has strings, hashes and sets"},
-    {" bzmpop bzpopmax bzpopmin zadd zcard zcount zdiff zdiffstore zincrby zinter zintercard zinterstore "
-     "zlexcount zmpop zmscore zpopmax zpopmin zrandmember zrange zrangebylex zrangebyscore zrangestore zrank "
-     "zrem zremrangebylex zremrangebyrank zremrangebyscore zrevrange zrevrangebylex zrevrangebyscore "
-     "zrevrank "
-     "zscan zscore zunion zunionstore geoadd geodist geohash geopos georadius georadius_ro georadiusbymember "
-     "georadiusbymember_ro geosearch geosearchstore ",
-     "Quorate has no sorted sets. It has strings, hashes and sets"},
-    {" xack xadd xautoclaim xclaim xdel xgroup xinfo xlen xpending xrange xread xreadgroup xrevrange xsetid "
-     "xtrim ",
-     "Quorate has no streams. It has strings, hashes and sets"},
-    {" bitcount bitfield bitfield_ro bitop bitpos getbit setbit pfadd pfcount pfdebug pfmerge pfselftest ",
-     "Quorate has no bitmaps and no HyperLogLogs. It has strings, hashes and sets"},
-    {" psubscribe publish pubsub punsubscribe spublish ssubscribe subscribe sunsubscribe unsubscribe ",
-     "Quorate has no channels. A keyspace with etcd's model has watches"},
-    {" eval eval_ro evalsha evalsha_ro fcall fcall_ro function module script ",
-     "Quorate runs no scripts and no modules. Use WATCH and MULTI, or SET and DELEX with IFEQ"},
+    {" geoadd geodist geohash geopos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch "
+     "geosearchstore ",
+     "Quorate has no geographic commands"},
+    {" pfdebug pfselftest ", "Quorate does not have Redis's tools for its own developers"},
+    {" fcall fcall_ro function module ", "Quorate has no functions and no modules. Use EVAL"},
     {" hexpire hexpireat hexpiretime hgetex hpersist hpexpire hpexpireat hpexpiretime hpttl hsetex httl ",
      "Quorate lets keys expire, and not their fields"},
-    {" asking cluster failover psync readonly readwrite replconf replicaof role sentinel slaveof sync ",
+    {" asking cluster failover psync readonly readwrite replconf replicaof sentinel slaveof sync ",
      "Quorate replicates by itself, and every node serves all keys. Connect as to a single server"},
-    {" wait waitaof ",
+    {" waitaof ",
      "Quorate answers a write only when a quorum has it on disk, so there is nothing to wait for"},
     {" bgrewriteaof bgsave dump lastsave migrate restore restore-asking save ",
      "Quorate does not have Redis's formats. For a backup, run quorate snapshot save --model redis"},
-    {" copy lcs move sort sort_ro swapdb ", "Quorate does not have it. Read the keys, and write the result"},
+    {" lcs swapdb ", "Quorate does not have it. Read the keys, and write the result"},
     {" acl ", "Quorate has one user, default, whose password is in the file redis.password_file"},
     {" debug latency lolwut memory monitor object shutdown slowlog ",
      "Quorate does not have it. INFO and the metrics tell how a node is, and SIGTERM stops it"},

@@ -9,7 +9,11 @@
 namespace quorate::api::redis {
 
 Port::Port(Backend& its_backend, Settings its_settings)
-    : backend(its_backend), settings(std::move(its_settings)), rng_(std::random_device()()) {}
+    : backend(its_backend),
+      settings(std::move(its_settings)),
+      rng_(std::uint64_t{std::random_device()()} << 32U | std::random_device()()) {
+  backend.listen(audience);
+}
 
 http::Speaker Port::speaker() {
   return [this](http::Connection& connection) { return std::make_unique<Conversation>(*this, connection); };

@@ -9,6 +9,8 @@
 
 #include "core/rng.h"
 #include "http/connection.h"
+#include "http/refusal.h"
+#include "redis/api/audience.h"
 #include "redis/api/backend.h"
 
 namespace quorate::api::redis {
@@ -26,16 +28,20 @@ struct Settings {
 };
 
 // As a handler it only holds the listeners' counts of bytes. No request reaches it.
-class Port final : public http::Handler {
+class Port final : public http::Handler, public http::ExplainsRefusal {
  public:
   Port(Backend& its_backend, Settings its_settings);
 
   [[nodiscard]] http::Speaker speaker();  // the port must outlive the connections
   void handle(http::Exchange& exchange) override { exchange.abort(); }
+  [[nodiscard]] std::string_view too_many_clients() const override {
+    return "-ERR max number of clients reached\r\n";
+  }
 
   // For conversations.
   [[nodiscard]] bool is_password(std::string_view given) const;
   [[nodiscard]] models::redis::Batch new_batch();
+  [[nodiscard]] std::uint64_t random() { return rng_.next(); }
 
   struct Counts {
     std::uint64_t connections = 0;  // ever
@@ -49,8 +55,9 @@ class Port final : public http::Handler {
   const Settings settings;
   const http::Clock::time_point begun = http::Clock::now();
   Counts counts;
-  std::map<std::uint64_t, const Conversation*> conversations;  // by id
-  std::size_t backups = 0;                                     // that are being read
+  const std::shared_ptr<Audience> audience = std::make_shared<Audience>();
+  std::map<std::uint64_t, Conversation*> conversations;  // by id
+  std::size_t backups = 0;                               // that are being read
 
  private:
   Rng rng_;

@@ -26,6 +26,11 @@ class TestBackend final : public Backend {
   }
   [[nodiscard]] const models::redis::State& state() const override { return redis.model.state(); }
   [[nodiscard]] Standing standing() const override { return {}; }
+  [[nodiscard]] std::expected<void, std::string> all_have_added_commands() const override { return upgraded; }
+  [[nodiscard]] std::string event_classes() const override { return redis.model.extension().event_classes; }
+  void listen(const std::shared_ptr<models::redis::SignalListener>& listener) override {
+    redis.model.listen(listener);
+  }
   void change(const Change&, Changed done) override { done(std::unexpected("it has no members")); }
   void begin_backup(BackupBegun done) override {
     done(backup_of(redis.engine->snapshot(), redis.model.inspection()));
@@ -45,6 +50,7 @@ class TestBackend final : public Backend {
     Answered done;
   };
   std::deque<Asked> asked;
+  std::expected<void, std::string> upgraded;
   models::redis::TestModel redis;
 };
 
@@ -53,10 +59,14 @@ class TestClient {
   explicit TestClient(Settings settings = {}, const http::Limits& limits = {})
       : port(backend, std::move(settings)), hub_(io_, port, limits) {
     hub_.speaker = port.speaker();
-    connection = std::make_shared<http::Connection>(
-        hub_, [this](http::Transport::Observer&) { return std::make_unique<Wire>(*this); });
+    connection = connect();
   }
 
+  // Another client of the same port. What it is told goes to `got` too.
+  std::shared_ptr<http::Connection> connect() {
+    return std::make_shared<http::Connection>(
+        hub_, [this](http::Transport::Observer&) { return std::make_unique<Wire>(*this); });
+  }
   void send(std::string_view bytes) {
     connection->received(bytes);
     turn();

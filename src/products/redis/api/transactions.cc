@@ -20,12 +20,12 @@ void Conversation::multi(Words /*words*/) {
   reply_.ok();
 }
 
-void Conversation::add_to_transaction(unsigned flags) {
+void Conversation::add_to_transaction(std::string_view command, unsigned flags) {
   const std::size_t most = port_.settings.max_request_bytes;
-  if (transaction_->commands.size() + reader_.packed().size() + watching_.bytes > most)
+  if (transaction_->commands.size() + command.size() + watching_.bytes > most)
     return refuse(fmt::format("ERR a transaction may have at most {} bytes (max_request_bytes)", most));
-  if (!transaction_->refused) models::redis::pack(transaction_->commands, reader_.packed());
-  transaction_->flags |= flags;
+  if (!transaction_->refused) models::redis::pack(transaction_->commands, command);
+  transaction_->flags |= flags & ~models::redis::flag::blocks;
   reply_.status("QUEUED");
 }
 

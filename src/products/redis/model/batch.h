@@ -32,6 +32,7 @@ struct Request {
     command,      // `words` are its packed words (words.h)
     transaction,  // each of the packed `words` is a packed command
     watch,        // `words` are WATCH and its keys; the reply is for watched_in(), and not for the client
+    blocking,     // `words` are an Attempt and a command that may wait (blocking.h)
   };
   Kind kind = Kind::command;
   std::uint8_t database = 0;

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "redis/model/decimal.h"
+#include "redis/model/signals.h"
+#include "redis/model/table.h"
 
 namespace quorate::models::redis {
 namespace {
@@ -17,6 +19,32 @@ std::nullopt_t refuse(Reply& reply, std::string_view error) {
 }
 
 }  // namespace
+
+void Call::begin(const Spec& spec, Words its_words) {
+  name = spec.name;
+  words = its_words;
+  if (store.extension == nullptr) return;
+  store.event = store.extension->event_classes.empty() ? name : event_of(name);
+  if (spec.has(flag::added)) store.extension->mark_used(store);
+}
+
+void Call::bound_reply(const Spec& spec, std::size_t begins) {
+  const bool wrote = !std::exchange(refused_for_size, false) && spec.has(flag::writes);
+  if (std::exchange(too_costly, false)) {
+    reply.text.resize(begins);
+    return reply.error("ERR the pattern takes too long on these names. Use a shorter one");
+  }
+  if (!too_large()) return;
+  if (wrote && reply.text.size() - begins < reply_too_large.size()) return;
+  reply.text.resize(begins);
+  reply.error(wrote ? "ERR the command was executed, but the replies have more than 64 MiB"
+                    : reply_too_large);
+}
+
+void Call::no_subcommand(std::string_view there_are) {
+  reply.error("ERR unknown subcommand '" + std::string(words[1].substr(0, 128)) +
+              "', or wrong arguments for it. Quorate has " + std::string(there_are));
+}
 
 std::optional<Key> Call::key(std::size_t at, Type type) {
   Key found = key(at);

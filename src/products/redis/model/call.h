@@ -17,8 +17,15 @@ namespace quorate::models::redis {
 inline constexpr std::string_view syntax_error = "ERR syntax error";
 inline constexpr std::string_view not_an_integer = "ERR value is not an integer or out of range";
 inline constexpr std::string_view not_a_float = "ERR value is not a valid float";
+inline constexpr std::string_view not_positive = "ERR value is out of range, must be positive";
+inline constexpr std::string_view out_of_space =
+    "OOM command not allowed when used memory > 'maxmemory'. The keyspace's quota is reached, or a disk is "
+    "nearly full";
 inline constexpr std::string_view reply_too_large =
     "ERR the reply would have more than 64 MiB. Ask for less, or use SCAN, HSCAN or SSCAN";
+
+struct Spec;
+struct Waiter;
 
 struct Scan {
   std::string_view pattern = "*";
@@ -41,7 +48,14 @@ struct Call {
   std::uint8_t database = 0;
   std::string_view name = {};  // in lower case
   Words words = {};
-  bool too_costly = false;  // its pattern; what was written is then replaced with an error
+  bool too_costly = false;        // its pattern; what was written is then replaced with an error
+  bool refused_for_size = false;  // a command that writes has found its reply too large, and changed nothing
+  Waiter* waiter = nullptr;       // null: the command may not block
+
+  void begin(const Spec& spec, Words its_words);           // before its handler runs
+  void bound_reply(const Spec& spec, std::size_t begins);  // after that
+  [[nodiscard]] bool full() const { return batch.quota != 0 && store.state.bytes >= batch.quota; }
+  void no_subcommand(std::string_view there_are);
 
   bool fail(std::string_view error) {  // false
     reply.error(error);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/codec.h"
+#include "redis/model/blocking.h"
 
 namespace quorate::models::redis {
 namespace {
@@ -11,9 +12,6 @@ namespace {
 constexpr std::size_t replies_of_a_batch = 1U << 20U;  // beyond so many bytes no request is begun
 constexpr std::size_t writes_of_a_batch = 16U << 20U;  // likewise
 constexpr std::size_t writes_of_a_transaction = 128U << 20U;
-constexpr std::string_view out_of_space =
-    "OOM command not allowed when used memory > 'maxmemory'. The keyspace's quota is reached, or a disk is "
-    "nearly full";
 
 bool may_grow(std::string_view command) {
   const Spec* spec = find_spec(take_word(command).value_or(""));
@@ -30,8 +28,6 @@ Result Execution::take_result() {
   return {Bytes::adopt(std::move(reply_.text)), std::move(ends_)};
 }
 
-bool Execution::full() const { return batch_.quota != 0 && store_.state.bytes >= batch_.quota; }
-
 // Null: the reply is an error. The port lets no such command through, but a member may lie.
 const Spec* Execution::prepare(std::string_view command) {
   store_.pace.spend(Pace::of_a_row(command.size()));
@@ -41,8 +37,7 @@ const Spec* Execution::prepare(std::string_view command) {
     reply_.error("ERR the command is malformed");
     return nullptr;
   }
-  call_.name = spec->name;
-  call_.words = words_;
+  call_.begin(*spec, words_);
   return spec;
 }
 
@@ -51,19 +46,6 @@ bool Execution::execute_at_once(const Spec& spec) {
   if (spec.handler.stateless != nullptr) spec.handler.stateless(words_, reply_);
   if (spec.handler.at_once != nullptr) spec.handler.at_once(call_);
   return spec.handler.in_steps == nullptr;
-}
-
-void Execution::bound_reply(const Spec& spec, std::size_t begins) {
-  if (std::exchange(call_.too_costly, false)) {
-    reply_.text.resize(begins);
-    return reply_.error("ERR the pattern takes too long on these names. Use a shorter one");
-  }
-  if (!call_.too_large()) return;
-  const bool wrote = spec.has(flag::writes);
-  if (wrote && reply_.text.size() - begins < reply_too_large.size()) return;
-  reply_.text.resize(begins);
-  reply_.error(wrote ? "ERR the command was executed, but the replies have more than 64 MiB"
-                     : reply_too_large);
 }
 
 Stepwise<bool> Execution::run() {
@@ -77,11 +59,13 @@ Stepwise<bool> Execution::run() {
       co_await watch(request);
     } else if (request.kind == Request::Kind::transaction) {
       co_await transact(request);
-    } else if (full() && may_grow(request.words.view())) {
+    } else if (request.kind == Request::Kind::blocking) {
+      co_await attempt(request);
+    } else if (call_.full() && may_grow(request.words.view())) {
       reply_.error(out_of_space);
     } else if (const Spec* spec = prepare(request.words.view())) {
       if (!execute_at_once(*spec)) co_await spec->handler.in_steps(call_);
-      bound_reply(*spec, call_.reply_begins);
+      call_.bound_reply(*spec, call_.reply_begins);
     }
     ends_.push_back(static_cast<std::uint32_t>(reply_.text.size()));
   }
@@ -100,11 +84,38 @@ Stepwise<bool> Execution::watch(const Request& request) {
   co_return true;
 }
 
+Stepwise<bool> Execution::attempt(const Request& request) {
+  std::string_view command = request.words.view();
+  const auto asked = take_attempt(command);
+  const Spec* spec = prepare(asked ? command : std::string_view());
+  if (spec == nullptr) co_return false;
+  if (!spec->has(flag::blocks)) co_return call_.fail("ERR the command is malformed");
+  Waiter waiter{*asked};
+  call_.waiter = &waiter;
+  if (asked->kind == Attempt::Kind::leaving) {
+    reply_.ok();
+  } else if (call_.full() && spec->has(flag::grows)) {
+    reply_.error(out_of_space);
+  } else {
+    if (!execute_at_once(*spec)) co_await spec->handler.in_steps(call_);
+    call_.bound_reply(*spec, call_.reply_begins);
+  }
+  if (waiter.blocked) reply_.text += reply_of(*waiter.blocked);
+  // A stream's readers do not take its entries away, and so have no queue.
+  const Words keys = spec->name.starts_with('b') ? awaited_keys(spec->name, words_) : Words();
+  for (const std::string_view key : keys) {
+    update_queue(call_, key);
+    co_await Pause(store_.pace);
+  }
+  call_.waiter = nullptr;
+  co_return true;
+}
+
 // The quota is asked once, so that it never lets half of a transaction through.
 Stepwise<bool> Execution::transact(const Request& request) {
   std::vector<std::string_view> commands;
   unpack(request.words.view(), commands);
-  if (full() && std::ranges::any_of(commands, may_grow))
+  if (call_.full() && std::ranges::any_of(commands, may_grow))
     co_return call_.fail("EXECABORT Transaction discarded because of: " + std::string(out_of_space));
   for (const Watched& watched : request.watched) {
     if (store_.changed(watched)) {
@@ -123,7 +134,7 @@ Stepwise<bool> Execution::transact(const Request& request) {
       reply_.error("ERR the transaction has written 128 MiB, and writes no more");
     } else if (spec != nullptr) {
       if (!execute_at_once(*spec)) co_await spec->handler.in_steps(call_);
-      bound_reply(*spec, begins);
+      call_.bound_reply(*spec, begins);
     }
     co_await Pause(store_.pace);
   }

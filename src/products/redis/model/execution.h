@@ -21,11 +21,10 @@ class Execution {
  private:
   Stepwise<bool> run();
   Stepwise<bool> watch(const Request& request);
+  Stepwise<bool> attempt(const Request& request);
   Stepwise<bool> transact(const Request& request);
   [[nodiscard]] const Spec* prepare(std::string_view command);
   [[nodiscard]] bool execute_at_once(const Spec& spec);
-  void bound_reply(const Spec& spec, std::size_t begins);
-  [[nodiscard]] bool full() const;
 
   Store store_;
   const Batch& batch_;

@@ -66,4 +66,74 @@ Stepwise<bool> smismember(Call& call);
 void smove(Call& call);
 Stepwise<bool> spop(Call& call);
 
+// lists.cc
+void lindex(Call& call);
+Stepwise<bool> linsert(Call& call);
+void llen(Call& call);
+void lmove(Call& call);
+Stepwise<bool> lpos(Call& call);
+Stepwise<bool> lrange(Call& call);
+Stepwise<bool> lrem(Call& call);
+void lset(Call& call);
+Stepwise<bool> pop(Call& call);
+Stepwise<bool> pop_from_first_list(Call& call);
+Stepwise<bool> push(Call& call);
+
+// sorted_sets.cc
+Stepwise<bool> pop_from_first_sorted_set(Call& call);
+Stepwise<bool> zadd(Call& call);
+void zcard(Call& call);
+Stepwise<bool> zpop(Call& call);
+Stepwise<bool> zrandmember(Call& call);
+void zrank(Call& call);
+Stepwise<bool> zrem(Call& call);
+void zscan(Call& call);
+Stepwise<bool> zscore(Call& call);
+
+// sorted_ranges.cc
+Stepwise<bool> zcombine(Call& call);
+Stepwise<bool> zcount(Call& call);
+Stepwise<bool> zrange(Call& call);
+
+// streams.cc
+Stepwise<bool> xadd(Call& call);
+Stepwise<bool> xdel(Call& call);
+void xlen(Call& call);
+Stepwise<bool> xrange(Call& call);
+Stepwise<bool> xread(Call& call);
+void xsetid(Call& call);
+Stepwise<bool> xtrim(Call& call);
+
+// stream_groups.cc
+Stepwise<bool> xack(Call& call);
+Stepwise<bool> xautoclaim(Call& call);
+Stepwise<bool> xclaim(Call& call);
+Stepwise<bool> xgroup(Call& call);
+Stepwise<bool> xinfo(Call& call);
+Stepwise<bool> xpending(Call& call);
+
+// bits.cc
+void bit(Call& call);
+void bitcount(Call& call);
+Stepwise<bool> bitfield(Call& call);
+Stepwise<bool> bitop(Call& call);
+void bitpos(Call& call);
+
+// hyperloglog.cc
+Stepwise<bool> pfadd(Call& call);
+Stepwise<bool> pfmerge(Call& call);
+
+// copies.cc
+Stepwise<bool> copy(Call& call);
+void move_key(Call& call);
+Stepwise<bool> sort(Call& call);
+
+// scripts.cc
+Stepwise<bool> eval(Call& call);
+Stepwise<bool> script(Call& call);
+
+// signals.cc
+void publish(Call& call);
+void set_event_classes(Call& call);
+
 }  // namespace quorate::models::redis::handle

@@ -1,3 +1,4 @@
+#include <array>
 #include <utility>
 
 #include "redis/model/handlers.h"
@@ -7,7 +8,8 @@ namespace {
 
 std::string_view type_name(const Key& key) {
   if (!key.exists) return "none";
-  return key.record.type == Type::string ? "string" : key.record.type == Type::hash ? "hash" : "set";
+  constexpr std::array<std::string_view, 6> names{"string", "hash", "set", "list", "zset", "stream"};
+  return names.at(static_cast<std::size_t>(key.record.type));
 }
 
 Database& database_of(Call& call) { return call.store.state.databases[call.database]; }

@@ -5,6 +5,7 @@
 
 #include "core/codec.h"
 #include "redis/model/execution.h"
+#include "redis/model/signals.h"
 #include "redis/model/upkeep.h"
 
 namespace quorate::models::redis {
@@ -13,13 +14,21 @@ namespace {
 constexpr Duration longest_rest = 250ms;  // between ticks; TTL counts down in such steps
 constexpr std::uint32_t longest_string_ever = 32U << 20U;
 
+Store store_for_reading(const storage::Reader& rows, State& state, Pace& pace, ScriptEngine* scripts) {
+  Store store(rows, nullptr, state, pace);
+  store.scripts = scripts;
+  return store;
+}
+
 class SnapshotReading final : public Reading {
  public:
-  SnapshotReading(std::shared_ptr<const storage::Reader> rows, State state, Batch batch)
-      : rows_(std::move(rows)),
+  SnapshotReading(std::shared_ptr<const storage::Reader> rows, State state, Batch batch,
+                  std::shared_ptr<ScriptEngine> scripts)
+      : scripts_(std::move(scripts)),
+        rows_(std::move(rows)),
         state_(std::move(state)),
         batch_(std::move(batch)),
-        execution_(Store(*rows_, nullptr, state_, pace_), batch_) {}
+        execution_(store_for_reading(*rows_, state_, pace_, scripts_.get()), batch_) {}
 
   std::optional<Result> go_on(std::size_t units) override {
     pace_.refill(units);
@@ -27,6 +36,7 @@ class SnapshotReading final : public Reading {
   }
 
  private:
+  std::shared_ptr<ScriptEngine> scripts_;
   std::shared_ptr<const storage::Reader> rows_;
   State state_;
   Batch batch_;
@@ -66,7 +76,9 @@ struct RedisModel::Applying {
   std::optional<Steps<bool>> upkeep;
 };
 
-RedisModel::RedisModel() = default;
+RedisModel::RedisModel() : RedisModel(nullptr) {}
+RedisModel::RedisModel(std::shared_ptr<ScriptEngine> scripts)
+    : scripts_(std::move(scripts)), extension_(std::make_unique<Extension>()) {}
 RedisModel::~RedisModel() = default;
 
 void RedisModel::open(storage::Engine& state) {
@@ -74,19 +86,22 @@ void RedisModel::open(storage::Engine& state) {
   engine_ = &state;
   state_ = load_state(state);
   unsaved_ = false;
+  extension_->load(state);
+  extension_->signals = {};
+  if (const auto listener = listener_.lock()) listener->hear({.interrupted = true});
   if (std::string row; !state.get(table::meta, state_key, row))
     state.put(table::meta, state_key, codec::encode(state_));
 }
 
 Result RedisModel::read(const Batch& batch, std::size_t units) {
   Pace pace(units);
-  Execution execution(Store(*engine_, nullptr, state_, pace), batch);
+  Execution execution(store_for_reading(*engine_, state_, pace, scripts_.get()), batch);
   (void)execution.go_on();
   return execution.take_result();
 }
 
 std::unique_ptr<Reading> RedisModel::begin_reading(Batch batch) const {
-  return std::make_unique<SnapshotReading>(engine_->snapshot(), state_, std::move(batch));
+  return std::make_unique<SnapshotReading>(engine_->snapshot(), state_, std::move(batch), scripts_);
 }
 
 Bytes RedisModel::apply(const Bytes& command, storage::Transaction& txn) {
@@ -109,6 +124,11 @@ std::optional<Bytes> RedisModel::begin_at(const Place& place, const Bytes& comma
   }
   unsaved_ = true;
   applying_ = std::make_unique<Applying>(Store(txn, &txn, state_, pace));
+  applying_->store.scripts = scripts_.get();
+  applying_->store.extension = extension_.get();
+  const auto listener = listener_.lock();
+  extension_->wants_messages = listener && listener->has_subscribers();
+  extension_->wants_ready_keys = listener && listener->has_blocked_clients();
   if (auto* batch = std::get_if<Batch>(&*decoded)) {
     batch->unix_ms = std::max<std::int64_t>(batch->unix_ms, 0);
     batch->longest_string = std::min(batch->longest_string, longest_string_ever);
@@ -130,6 +150,16 @@ std::optional<Bytes> RedisModel::go_on() {
 
 void RedisModel::settle(storage::Transaction& txn) {
   if (std::exchange(unsaved_, false)) txn.put(table::meta, state_key, codec::encode(state_));
+}
+
+void RedisModel::committed(Index /*index*/) {
+  if (extension_->signals.messages.empty() && extension_->signals.ready.empty()) return;
+  Signals signals = std::exchange(extension_->signals, {});
+  if (const auto listener = listener_.lock()) listener->hear(std::move(signals));
+}
+
+std::vector<std::string> RedisModel::relies_on() const {
+  return extension_->used ? abilities() : std::vector<std::string>();
 }
 
 // Time is logged only while it matters.

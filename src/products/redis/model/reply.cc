@@ -36,6 +36,11 @@ void Reply::verbatim(std::string_view lines) {
   text.append("txt:").append(lines).append("\r\n");
 }
 
+void Reply::number(std::string_view digits) {
+  if (!resp3) return bulk(digits);
+  text.append(",").append(digits).append("\r\n");
+}
+
 void Reply::array_at(std::size_t offset, std::size_t size) {
   Reply front;
   front.array(size);

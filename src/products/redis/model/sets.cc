@@ -163,7 +163,9 @@ void smove(Call& call) {
   const std::string_view member = call.words[3];
   if (call.words[1] == call.words[2]) return call.reply.count(from->get(member) ? 1 : 0);
   if (!from->erase(member)) return call.reply.count(0);
+  call.store.event = "srem";
   from->save();
+  call.store.event = "sadd";
   if (to->put(member, "")) to->save();
   call.reply.count(1);
 }

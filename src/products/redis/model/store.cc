@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/codec.h"
+#include "redis/model/signals.h"
 
 namespace quorate::models::redis {
 namespace {
@@ -25,6 +26,15 @@ std::uint64_t place_in(std::string_view row) { return number_in(row.substr(id_by
 std::string grave_of(std::string_view row) {
   const std::uint64_t place = place_in(row) + number_in(row);  // differs between databases
   return {static_cast<char>((place >> 8U) & 0x3fU), static_cast<char>(place)};
+}
+
+bool is_generic(std::string_view event) {
+  return event == "del" || event == "expire" || event == "persist" || event.ends_with("_from") ||
+         event.ends_with("_to");
+}
+
+char event_class(std::string_view event, Type type) {
+  return is_generic(event) ? 'g' : std::string_view("$hslzt").at(static_cast<std::size_t>(type));
 }
 
 }  // namespace
@@ -89,7 +99,40 @@ Key Store::key_of(std::string row, std::string value) {
 
 void Store::save(Key& key) {
   key.record.revision = ++state.revision;
+  if (extension != nullptr && key.database != nullptr) announce_saved(key);
   write(key);
+}
+
+// Both see the key before its row changes.
+void Store::announce_saved(const Key& key) {
+  const auto database = static_cast<std::uint8_t>(key.database - state.databases.data());
+  const std::string_view name = std::string_view(key.row).substr(id_bytes + place_bytes);
+  const Record& record = key.record;
+  // A reader of a stream changes its group, and must not wake itself by that.
+  if (record.type == Type::stream &&
+      (event == "xadd" || event == "xgroup-destroy" || event == "xgroup-setid" || event.ends_with("_to")))
+    extension->wake(database, name, UINT64_MAX);
+  if (record.type == Type::list || record.type == Type::sorted_set)
+    extension->wake(database, name, record.size);
+  if (extension->event_classes.empty()) return;
+  if (!key.exists && !key.value.empty()) extension->notify('x', "expired", database, name);
+  if (!key.exists) extension->notify('n', "new", database, name);
+  const std::string_view its = event == "expire" && record.expiry.none() ? "persist" : event;
+  extension->notify(event_class(its, record.type), its, database, name);
+  if (!is_generic(its) && !record.expiry.none() && record.expiry != key.stored.expiry)
+    extension->notify('g', "expire", database, name);
+}
+
+void Store::announce_removed(const Key& key) {
+  const auto database = static_cast<std::uint8_t>(key.database - state.databases.data());
+  const std::string_view name = std::string_view(key.row).substr(id_bytes + place_bytes);
+  if (key.stored.type == Type::stream) extension->wake(database, name, UINT64_MAX);
+  if (extension->event_classes.empty()) return;
+  if (!key.exists) return extension->notify('x', "expired", database, name);
+  if (event.ends_with("_from")) return extension->notify('g', event, database, name);
+  const bool emptied = !is_generic(event) && event != "set" && !event.ends_with("store");
+  if (emptied) extension->notify(event_class(event, key.stored.type), event, database, name);
+  extension->notify('g', "del", database, name);
 }
 
 void Store::write(Key& key) {
@@ -106,6 +149,7 @@ void Store::remove(Key& key) {
   if (key.value.empty()) return;
   if (key.exists) ++state.revision;
   if (key.database != nullptr) {
+    if (extension != nullptr) announce_removed(key);
     const std::string grave = grave_of(key.row);
     const auto before = get(table::graves, grave);
     if (!before || number_in(*before) < key.stored.revision)
@@ -122,7 +166,10 @@ void Store::remove(Key& key) {
 void Store::rename(Key& from, Key& to) {
   to.record = from.record;
   from.stored.id = 0;  // its members live on
+  const bool moves = event == "move";
+  event = moves ? "move_from" : "rename_from";
   remove(from);
+  event = moves ? "move_to" : "rename_to";
   save(to);
 }
 
@@ -190,7 +237,7 @@ bool Store::changed(const Watched& watched) {
 std::optional<std::string> Store::get(storage::Table table, std::string_view row) {
   std::string value;
   const bool found = reader_.get(table, row, value);
-  pace.spend(Pace::of_a_row(row.size() + value.size()));
+  spend(Pace::of_a_row(row.size() + value.size()));
   return found ? std::optional(std::move(value)) : std::nullopt;
 }
 
@@ -200,7 +247,7 @@ void Store::account(storage::Table table, std::string_view row, std::string_view
   state.rows.low += signed_as(hash.low);
   state.rows.high += signed_as(hash.high);
   if (table != table::graves) state.bytes += signed_as(row.size() + value.size());
-  pace.spend(Pace::of_a_row(row.size() + value.size()));
+  spend(Pace::of_a_row(row.size() + value.size()));
 }
 
 void Store::put(storage::Table table, std::string_view row, std::optional<std::string_view> before,
@@ -209,11 +256,13 @@ void Store::put(storage::Table table, std::string_view row, std::optional<std::s
   account(table, row, value.view(), true);
   ++state.written;
   put_bytes += row.size() + value.size();
+  if (savepoint_ != nullptr) savepoint_->note(table, row, before);
   txn_->put(table, row, std::move(value));
 }
 
 void Store::erase(storage::Table table, std::string_view row, std::string_view before) {
   account(table, row, before, false);
+  if (savepoint_ != nullptr) savepoint_->note(table, row, before);
   txn_->erase(table, row);
 }
 
@@ -223,7 +272,7 @@ Page Store::page(storage::Table table, std::uint64_t id, std::uint64_t cursor, s
   const std::string fence = fence_of(id);
   const auto at = reader_.cursor(table);
   std::size_t bytes = 0;
-  pace.spend(Pace::of_a_command);
+  spend(Pace::of_a_command);
   for (at->seek(row_at(id, cursor)); at->valid() && at->key() < fence; at->next()) {
     const std::uint64_t place = place_in(at->key());
     // Names with one hash stay on one page, since no cursor leads between them.
@@ -235,7 +284,7 @@ Page Store::page(storage::Table table, std::uint64_t id, std::uint64_t cursor, s
     page.items.push_back({std::string(at->key().substr(id_bytes + place_bytes)), std::string(at->value())});
     bytes += at->key().size() + at->value().size();
   }
-  pace.spend(page.items.size() + Pace::of_a_row(bytes));
+  spend(page.items.size() + Pace::of_a_row(bytes));
   return page;
 }
 
@@ -258,8 +307,34 @@ std::vector<std::string> Store::rows_from(storage::Table table, std::string_view
     bytes += rows.emplace_back(at->key()).size();
     if (rows.size() >= count || bytes >= page_bytes) break;
   }
-  pace.spend(rows.size() + Pace::of_a_row(bytes));
+  spend(rows.size() + Pace::of_a_row(bytes));
   return rows;
+}
+
+Savepoint::Savepoint(Store& store)
+    : store_(store),
+      state_(store.state),
+      messages_(store.extension != nullptr ? store.extension->signals.messages.size() : 0) {
+  store.savepoint_ = this;
+}
+
+void Savepoint::note(storage::Table table, std::string_view row, std::optional<std::string_view> before) {
+  rows_.push_back({table, std::string(row), std::optional<std::string>(before)});
+  store_.put_bytes += row.size() + before.value_or("").size();
+}
+
+bool Savepoint::undo_one() {
+  if (rows_.empty()) {
+    store_.state = state_;
+    if (store_.extension != nullptr) store_.extension->signals.messages.resize(messages_);
+    return false;
+  }
+  Row& row = rows_.back();
+  row.value ? store_.txn_->put(row.table, row.key, *std::move(row.value))
+            : store_.txn_->erase(row.table, row.key);
+  rows_.pop_back();
+  store_.pace.spend(1);
+  return true;
 }
 
 }  // namespace quorate::models::redis

@@ -17,7 +17,11 @@
 
 namespace quorate::models::redis {
 
-enum class Type : std::uint8_t { string, hash, set };
+class ScriptEngine;
+struct Extension;
+class Savepoint;
+
+enum class Type : std::uint8_t { string, hash, set, list, sorted_set, stream };
 
 // A time to live starts at the second tick behind its command (docs/adr/0004-log-time.md).
 struct Expiry {
@@ -35,7 +39,7 @@ struct Record {
   Expiry expiry = {};
   std::uint64_t id = 0;    // of a collection whose members have rows of their own
   std::uint64_t size = 0;  // of a collection
-  Bytes body = {};         // a string, or the packed names and values of a small collection
+  Bytes body = {};         // a string, the packed names and values of a small collection, or a tree's root
 };
 BOOST_DESCRIBE_STRUCT(Record, (), (type, revision, expiry, id, size, body))
 
@@ -100,12 +104,20 @@ class Store {
   [[nodiscard]] std::vector<Item> window(storage::Table table, std::uint64_t id, Rng& rng);
   [[nodiscard]] std::vector<std::string> rows_from(storage::Table table, std::string_view first,
                                                    std::size_t count);
+  void spend(std::size_t units) { work += units, pace.spend(units); }
 
   State& state;
   Pace& pace;
   std::size_t put_bytes = 0;  // they stay in memory until the batch is through
+  std::uint64_t work = 0;     // in the units of the pace, and equal at all replicas
+  ScriptEngine* scripts = nullptr;
+  Extension* extension = nullptr;  // null where nothing may be changed, and under gossip
+  std::string_view event;          // what keyspace notifications call the next change of a key
 
  private:
+  friend class Savepoint;
+  void announce_saved(const Key& key);
+  void announce_removed(const Key& key);
   void write(Key& key);
   void follow(Key& key, const Record& next);
   void count_key(Key& key, bool added);
@@ -115,6 +127,32 @@ class Store {
 
   const storage::Reader& reader_;
   storage::Transaction* txn_;
+  Savepoint* savepoint_ = nullptr;
+};
+
+// While it exists, the changes of a store can be taken back. A store has at most one.
+class Savepoint {
+ public:
+  explicit Savepoint(Store& store);
+  ~Savepoint() { store_.savepoint_ = nullptr; }
+  Savepoint(const Savepoint&) = delete;
+  Savepoint& operator=(const Savepoint&) = delete;
+
+  [[nodiscard]] bool undo_one();  // the latest row. False: all is as it was
+
+ private:
+  friend class Store;
+  struct Row {
+    storage::Table table;
+    std::string key;
+    std::optional<std::string> value;
+  };
+  void note(storage::Table table, std::string_view row, std::optional<std::string_view> before);
+
+  Store& store_;
+  State state_;
+  std::size_t messages_;
+  std::vector<Row> rows_;
 };
 
 }  // namespace quorate::models::redis

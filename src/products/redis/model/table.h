@@ -29,6 +29,13 @@ inline constexpr unsigned counts = 1U << 10U;  // it adds to a number
 inline constexpr unsigned names = 1U << 11U;   // the members that it touches
 inline constexpr unsigned lists = 1U << 12U;   // it needs all members
 inline constexpr unsigned walks = 1U << 13U;   // through all keys
+// Since release 0.4.
+inline constexpr unsigned added = 1U << 14U;     // it needs a log, and the ability of that release
+inline constexpr unsigned blocks = 1U << 15U;    // it may wait (blocking.h)
+inline constexpr unsigned internal = 1U << 16U;  // only the port sends it, in place of a client's command
+inline constexpr unsigned not_in_scripts = 1U << 17U;
+inline constexpr unsigned may_write = 1U
+                                      << 18U;  // with `writes`: it is logged, but COMMAND calls it no write
 }  // namespace flag
 
 // What COMMAND tells.

@@ -33,6 +33,9 @@ inline Request transaction_of(const std::vector<Line>& lines, std::vector<Watche
 }
 
 struct TestModel {
+  explicit TestModel(std::shared_ptr<ScriptEngine> scripts) : model(std::move(scripts)) {
+    model.open(*engine);
+  }
   TestModel() { model.open(*engine); }
 
   // With a pause after every `units`.
@@ -45,6 +48,7 @@ struct TestModel {
       result = model.go_on();
     }
     model.settle(txn);
+    model.committed(Index());
     return *result;
   }
   std::string run(Request request) {

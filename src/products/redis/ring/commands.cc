@@ -46,7 +46,7 @@ class Scratch {
     }
     // One more tells that the key stays when the named ones go.
     for_each_slot(value, *shape.kind, [&](std::string_view member, const Bytes& text) {
-      return !members.put(member, text.view()) || command_->has(flag::lists);
+      return !members.put(member, text.view()) || command_->has(flag::lists) || command_->best_effort;
     });
     members.save();
   }
@@ -124,6 +124,35 @@ std::optional<Value> without_expired(const Value& value, std::int64_t unix_ms, A
   return rest;
 }
 
+// For a command that no rule of merging describes: the cells are made to show what the scratch copy holds.
+void note_outcome(Scratch& scratch, redis::Key key, const Shape& before, const Value& value, Edit& edit) {
+  const redis::Record record = key.record;
+  const Kind kind = record.type == redis::Type::hash ? Kind::field : Kind::member;
+  if (!key.exists || record.type == redis::Type::string) {
+    edit.remove_all();
+    if (key.exists) edit.put(Kind::string, "", record.body), edit.expire(record.expiry.unix_ms);
+    return;
+  }
+  const bool stays = before.kind == kind;
+  stays ? edit.remove_all_but(kind) : edit.remove_all();
+  const bool keeps_expiry = record.expiry.unix_ms == (stays ? before.ends_ms : 0);
+  if (!keeps_expiry) edit.expire(record.expiry.unix_ms);
+  if (record.expiry.unix_ms != 0) edit.end_with(record.expiry.unix_ms);
+  const redis::Collection members(scratch.store(), std::move(key), record.type);
+  for_each_slot(value, kind, [&](std::string_view name, const Bytes& /*text*/) {
+    if (stays && !members.get(name)) edit.remove(slot_of(value, kind, name));
+    return stays;
+  });
+  redis::Page page;
+  do {
+    page = members.page(page.next);
+    for (const redis::Item& item : page.items) {
+      const auto was = stays ? text_of(slot_of(value, kind, item.name)) : std::nullopt;
+      if (!was || was->view() != item.value) edit.put(kind, item.name, Bytes::copy(item.value));
+    }
+  } while (page.next != 0);
+}
+
 // Turns what a writing command did to the scratch copy of one key into cells.
 void note_write(const Command& command, Scratch& scratch, std::string_view name, const Shape& before,
                 std::optional<Value> unexpired, Seen& seen, Author& author) {
@@ -145,7 +174,9 @@ void note_write(const Command& command, Scratch& scratch, std::string_view name,
   }
   Edit edit(seen.value, author);
   redis::Key key = scratch.open(name);
-  if (key.exists && !command.has(flag::assigns)) {
+  if (command.best_effort) {
+    note_outcome(scratch, std::move(key), before, seen.value, edit);
+  } else if (key.exists && !command.has(flag::assigns)) {
     note_change(command, scratch, std::move(key), before, seen, edit);
   } else {
     edit.remove_all();
@@ -159,12 +190,14 @@ void note_write(const Command& command, Scratch& scratch, std::string_view name,
 
 }  // namespace
 
-Command parse(const redis::Request& request) {
+Command parse(const redis::Request& request, bool best_effort) {
   Command command{&request};
   auto& words = command.words;
   if (request.kind == redis::Request::Kind::command) redis::unpack(request.words.view(), words);
   const redis::Spec* spec = words.empty() ? nullptr : redis::find_spec(words.front());
-  if (spec == nullptr || !spec->takes(words.size()) || redis::needs_log(*spec, words)) return command;
+  if (spec == nullptr || !spec->takes(words.size()) || spec->has(flag::added)) return command;
+  command.best_effort = redis::needs_log(*spec, words);
+  if (command.best_effort && !best_effort) return command;
   command.spec = spec;
   std::int64_t first = spec->first_key;
   std::int64_t last = spec->last_key < 0 ? std::ssize(words) - 1 : spec->last_key;
@@ -180,7 +213,7 @@ Command parse(const redis::Request& request) {
 }
 
 void add_parts(const Command& command, std::optional<Parts>& to) {
-  if (command.has(flag::lists)) to.reset();
+  if (command.has(flag::lists) || command.best_effort) to.reset();
   if (!to || !command.has(flag::names)) return;
   for (std::size_t at = 2; at < command.words.size(); at += step_of_names(command))
     to->push_back(part_of(command.words[at]));
@@ -201,9 +234,15 @@ std::string execute(const Command& command, const redis::Batch& batch, std::span
     before.push_back(shape_at(value, batch.unix_ms));
     scratch.load(command.keys[i], value, before.back(), batch.unix_ms);
   }
+  const std::uint64_t loaded = scratch.store().state.revision;
   std::string reply = scratch.run(batch);
-  for (std::size_t i = 0; i < keys.size() && command.has(flag::writes) && !reply.starts_with('-'); ++i)
+  for (std::size_t i = 0; i < keys.size() && command.has(flag::writes) && !reply.starts_with('-'); ++i) {
+    if (command.best_effort) {
+      const redis::Key key = scratch.open(command.keys[i]);
+      if (key.exists == before[i].kind.has_value() && key.record.revision <= loaded) continue;
+    }
     note_write(command, scratch, command.keys[i], before[i], std::move(unexpired[i]), *keys[i], author);
+  }
   return reply;
 }
 

@@ -22,10 +22,11 @@ struct Command {
   const models::redis::Spec* spec = nullptr;  // null: it is malformed, or needs a log
   std::vector<std::string_view> words{};
   std::vector<std::string_view> keys{};  // each once
+  bool best_effort = false;              // it needs a log, and is run without one
 
   [[nodiscard]] bool has(unsigned flag) const { return spec != nullptr && spec->has(flag); }
 };
-[[nodiscard]] Command parse(const models::redis::Request& request);
+[[nodiscard]] Command parse(const models::redis::Request& request, bool best_effort = false);
 void add_parts(const Command& command, std::optional<Parts>& to);  // that it needs of its keys; none: all
 
 // A key, as far as a coordinator has learnt it.

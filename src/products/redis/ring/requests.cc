@@ -1,6 +1,7 @@
 #include "redis/ring/requests.h"
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <memory>
 #include <utility>
@@ -41,18 +42,44 @@ std::string_view type_of(Kind kind) {
 }  // namespace
 
 struct Requests::Keyed {
+  // The commands of one request. A transaction is executed in one go at this node, and stored key by key.
+  struct Span {
+    std::size_t first = 0;
+    std::size_t end = 0;
+    bool is_transaction = false;
+  };
+
   Batch batch;
   Answered done;
+  std::deque<models::redis::Request> of_transactions{};  // commands refer to them
   std::vector<Command> commands{};
   std::vector<std::vector<std::size_t>> items{};  // of each command's keys
-  std::vector<std::string> replies{};
+  std::vector<Span> spans{};
+  std::vector<std::string> replies{};  // one for each span
+
+  void add_transaction(const models::redis::Request& request) {
+    for (std::string_view rest = request.words.view(); const auto words = models::redis::take_word(rest);) {
+      of_transactions.push_back({{}, request.database, request.resp3, Bytes::copy(*words)});
+      commands.push_back(parse(of_transactions.back(), true));
+    }
+  }
+
+  template <class Test>
+  [[nodiscard]] bool any_key(const Span& span, std::span<const Access> keys, Test test) const {
+    for (std::size_t i = span.first; i < span.end; ++i) {
+      const bool writes = commands[i].has(models::redis::flag::writes);
+      if (std::ranges::any_of(items[i], [&](std::size_t item) { return test(keys[item], writes); }))
+        return true;
+    }
+    return false;
+  }
 
   void answer(std::span<const Access> keys) {
     std::string text;
     std::vector<std::uint32_t> ends;
+    const auto is_unsure = [](const Access& key, bool writes) { return writes && !key.stored; };
     for (std::size_t i = 0; i < replies.size(); ++i) {
-      const bool unsure = commands[i].has(models::redis::flag::writes) && !replies[i].starts_with('-') &&
-                          std::ranges::any_of(items[i], [&](std::size_t item) { return !keys[item].stored; });
+      const bool unsure = !replies[i].starts_with('-') && any_key(spans[i], keys, is_unsure);
       text += unsure ? too_few_stored : std::string_view(replies[i]);
       ends.push_back(static_cast<std::uint32_t>(text.size()));
     }
@@ -119,19 +146,26 @@ void Requests::execute(Batch batch, Answered done) {
   std::vector<Access> keys;
   std::map<std::string, std::size_t> places;
   for (const models::redis::Request& request : job->batch.requests) {
-    Command command = parse(request);
-    if (command.has(models::redis::flag::walks) || keys.size() >= keys_of_a_batch) break;
-    auto& items = job->items.emplace_back();
-    for (const std::string_view name : command.keys) {
-      const auto [at, fresh] = places.try_emplace(key_of(request.database, name), keys.size());
-      if (fresh) keys.push_back({at->first, false, Parts()});
-      add_parts(command, keys[at->second].parts);
-      if (command.has(models::redis::flag::writes)) keys[at->second].writes = true;
-      items.push_back(at->second);
+    if (keys.size() >= keys_of_a_batch) break;
+    const bool best_effort = site_->settings.best_effort;
+    const bool is_transaction = best_effort && request.kind == models::redis::Request::Kind::transaction;
+    const std::size_t first = job->commands.size();
+    Command single = parse(request, best_effort);
+    if (single.has(models::redis::flag::walks)) break;
+    is_transaction ? job->add_transaction(request) : job->commands.push_back(std::move(single));
+    job->spans.push_back({first, job->commands.size(), is_transaction});
+    for (const Command& command : std::span(job->commands).subspan(first)) {
+      auto& items = job->items.emplace_back();
+      for (const std::string_view name : command.keys) {
+        const auto [at, fresh] = places.try_emplace(key_of(request.database, name), keys.size());
+        if (fresh) keys.push_back({at->first, false, Parts()});
+        add_parts(command, keys[at->second].parts);
+        if (command.has(models::redis::flag::writes)) keys[at->second].writes = true;
+        items.push_back(at->second);
+      }
     }
-    job->commands.push_back(std::move(command));
   }
-  if (job->commands.empty())
+  if (job->spans.empty())
     return walk(std::make_unique<Walking>(Walking{std::move(job->batch), std::move(job->done)}));
   Coordinator::Step acting = [this, its = job.get()](std::span<Access> seen) { act(*its, seen); };
   coordinator_->run(std::move(keys), quorum, std::move(acting),
@@ -142,20 +176,32 @@ void Requests::act(Keyed& job, std::span<Access> keys) {
   std::size_t bytes = 0;
   std::vector<Seen*> seen;
   const std::size_t counted = std::exchange(job.replies, {}).size();  // by a try with excerpts
-  for (std::size_t i = 0; i < job.commands.size() && bytes < bytes_of_replies; ++i) {
-    const Command& command = job.commands[i];
-    bool answered = true;
-    seen.clear();
-    for (const std::size_t item : job.items[i]) {
-      answered =
-          answered && (command.has(models::redis::flag::writes) ? keys[item].writable : keys[item].readable);
-      seen.push_back(&keys[item].seen);
-    }
-    ++job.batch.seed;
+  const auto lacks_answers = [](const Access& key, bool writes) {
+    return !(writes ? key.writable : key.readable);
+  };
+  const auto grows = [](const Command& command) { return command.has(models::redis::flag::grows); };
+  for (std::size_t i = 0; i < job.spans.size() && bytes < bytes_of_replies; ++i) {
+    const Keyed::Span& span = job.spans[i];
+    const auto commands = std::span(job.commands).subspan(span.first, span.end - span.first);
     if (i >= counted) ++site_->requests;
-    job.replies.push_back(answered ? eventual::execute(command, job.batch, seen, site_->author())
-                                   : std::string(too_few_answer));
-    bytes += job.replies.back().size();
+    Reply reply;
+    if (job.any_key(span, keys, lacks_answers)) {
+      reply.text = too_few_answer;
+    } else if (span.is_transaction && job.batch.quota != 0 && std::ranges::any_of(commands, grows)) {
+      reply.error("EXECABORT Transaction discarded because of: " + std::string(models::redis::out_of_space));
+    } else {
+      if (span.is_transaction) reply.array(commands.size());
+      for (std::size_t at = span.first; at < span.end; ++at) {
+        seen.clear();
+        for (const std::size_t item : job.items[at]) seen.push_back(&keys[item].seen);
+        ++job.batch.seed;
+        const std::string text = eventual::execute(job.commands[at], job.batch, seen, site_->author());
+        reply.text.size() <= models::redis::longest_reply
+            ? void(reply.text += text)
+            : reply.error("ERR the command was executed, but the replies have more than 64 MiB");
+      }
+    }
+    bytes += job.replies.emplace_back(std::move(reply.text)).size();
   }
 }
 

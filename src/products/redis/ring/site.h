@@ -37,6 +37,7 @@ struct Settings {
   Duration round_time = 1s;      // at least, unless the ring moves or a member mends
   Duration drop_after = 10s;     // that a member which is to leave has been silent
   bool always_writable = false;  // a ring that is founded now; see Site::takes_fewer()
+  bool best_effort = false;      // commands that need a log act on what their coordinator has seen
 };
 
 enum class Timer : std::uint8_t { tend = 1, coordinator, first_of_gossip };

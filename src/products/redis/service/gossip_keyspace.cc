@@ -39,6 +39,7 @@ class GossipBackend final : public api::redis::Backend {
     group_.execute(std::move(batch), std::move(done));
   }
   void read(models::redis::Batch batch, Answered done) override { write(std::move(batch), std::move(done)); }
+  [[nodiscard]] bool best_effort() const override { return group_.site().settings.best_effort; }
   [[nodiscard]] const models::redis::State& state() const override {
     state_.bytes = group_.site().store.totals().bytes;
     return state_;
@@ -125,9 +126,14 @@ std::expected<node::MakeStateful, std::string> gossip_group(const Config& node, 
       .always_writable = true};
   for (const auto& [name, value] : keyspace.options) {
     const auto number = static_cast<std::uint32_t>(value);
+    if (name == "best_effort") {
+      if (value > 1) return std::unexpected("options.best_effort must be 0 or 1");
+      settings.best_effort = value == 1;
+      continue;
+    }
     if (name != "n" && name != "r" && name != "w" && name != "max_drift_ms")
       return std::unexpected("gossip has no option '" + one_line(name) +
-                             "'; it has n, r, w and max_drift_ms");
+                             "'; it has n, r, w, max_drift_ms and best_effort");
     if (value == 0) return std::unexpected("options." + name + " must be at least 1");
     if (name == "max_drift_ms") settings.max_drift = number * 1ms;
     if (name.size() == 1)

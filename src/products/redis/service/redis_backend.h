@@ -21,6 +21,14 @@ class RedisLogBackend final : public api::redis::Backend {
 
   void write(models::redis::Batch batch, Answered done) override;
   void read(models::redis::Batch batch, Answered done) override;
+  [[nodiscard]] std::expected<void, std::string> all_have_added_commands() const override {
+    if (model().extension().used) return {};  // then a member without them can not connect
+    return served_.node.all_able(served_.keyspace, models::redis::added_commands_ability);
+  }
+  [[nodiscard]] std::string event_classes() const override { return model().extension().event_classes; }
+  void listen(const std::shared_ptr<models::redis::SignalListener>& listener) override {
+    model().listen(listener);
+  }
   [[nodiscard]] const models::redis::State& state() const override { return model().state(); }
   [[nodiscard]] api::redis::Standing standing() const override { return redis_standing(served_); }
   void change(const api::redis::Change& change, Changed done) override {

@@ -7,6 +7,7 @@
 
 #include "etcd/api/metrics.h"
 #include "redis/api/port.h"
+#include "redis/script/lua_engine.h"
 #include "redis/service/redis_backend.h"
 #include "redis/service/redis_config.h"
 #include "server/listeners.h"
@@ -123,7 +124,7 @@ class RedisKeyspace final : public Service {
 }  // namespace
 
 std::unique_ptr<models::Model> make_redis_model(std::uint64_t) {
-  return std::make_unique<models::redis::RedisModel>();
+  return std::make_unique<models::redis::RedisModel>(script::make_lua_engine());
 }
 
 std::unique_ptr<Service> serve_redis(const Served& served) {
