@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(quorate VERSION 0.3.0 LANGUAGES C CXX)
+project(quorate VERSION 0.4.0 LANGUAGES C CXX)
 
 option(QUORATE_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(QUORATE_FUZZ "Build the fuzzers of tests/fuzz; needs clang" OFF)
