@@ -141,7 +141,8 @@ std::future<Result<std::string>> Node::propose_async(std::string command) {
 std::future<Result<std::string>> Node::read_async(std::string query, Consistency consistency) {
   auto work = [query = std::move(query), consistency](runtime::Keyspace& keyspace,
                                                       Reply<std::string> reply) mutable {
-    if (consistency == Consistency::local) return reply.set(ask_model(keyspace, std::move(query)));
+    if (consistency == Consistency::local)
+      return keyspace.read_local(answering(keyspace, std::move(query), std::move(reply)));
     using replicated_log::ReadMode;
     keyspace.read(consistency == Consistency::lease ? ReadMode::lease : ReadMode::quorum,
                   answering(keyspace, std::move(query), std::move(reply)));

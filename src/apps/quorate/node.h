@@ -80,7 +80,9 @@ struct NodeOptions {
 enum class Consistency : std::uint8_t {
   linearizable,  // Sees every command that finished before the read began. Needs a majority.
   lease,         // The same with fewer messages, if the speeds of the clocks differ by less than 1 %.
-  local,         // Sees what this node has executed, which may be old. Needs no other node.
+  // Sees what this node has executed, which may be old. It needs no other node, except that a node which has
+  // crashed or just joined must have caught up with a majority once.
+  local,
 };
 
 // The view of one node. It may be out of date.

@@ -19,11 +19,11 @@ constexpr Duration between_tries = 20ms;
 void carry_out(node::Keyspace& keyspace, Asked ask, replica::Done done) {
   using replicated_log::ReadMode;
   if (ask.kind == Asked::Kind::command) return keyspace.propose(std::move(ask.request), std::move(done));
-  if (ask.kind == Asked::Kind::local_query) return done(keyspace.model().query(ask.request));
   auto answer = [&keyspace, request = std::move(ask.request),
                  done = std::move(done)](replica::Outcome<Index> fresh) mutable {
     fresh ? done(keyspace.model().query(request)) : done(std::unexpected(fresh.error()));
   };
+  if (ask.kind == Asked::Kind::local_query) return keyspace.read_local(std::move(answer));
   if (ask.kind != Asked::Kind::settled_query)
     return keyspace.read(ask.kind == Asked::Kind::lease_query ? ReadMode::lease : ReadMode::quorum,
                          std::move(answer));

@@ -105,6 +105,9 @@ struct Config {
   Recall recall = {};
   std::function<bool(KeyspaceId)> spent = {};  // as recalled
   std::vector<KeyspaceConfig> alone = {};      // recovery moves those of `keyspaces` here that have no log
+  // How far each keyspace was applied when the node last stopped cleanly; a keyspace that is missing has
+  // crashed. Without this map, replicas may serve their state from the start. See Keyspace::replayed().
+  std::optional<std::map<KeyspaceId, Index>> applied_at_last_stop = {};
 
   [[nodiscard]] std::vector<KeyspaceConfig> stateful() const;  // these, and the companions
 

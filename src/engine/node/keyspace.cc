@@ -54,6 +54,7 @@ Keyspace::Keyspace(Node& node, KeyspaceConfig config, std::unique_ptr<storage::E
   of_replica.settings = config_.settings;
   replica::Host& host = *this;
   if (!recovered.log.empty()) recovered_end_ = recovered.log.back().index;
+  shown_before_ = index_shown_before();
   replica_ = std::make_unique<replica::Replica>(std::move(of_replica), host, std::move(recovered), *home_,
                                                 std::move(live), model_of(config_));
   if (config_.replica.far.adapts) lane_.adapting().insert(id_);
@@ -62,6 +63,23 @@ Keyspace::Keyspace(Node& node, KeyspaceConfig config, std::unique_ptr<storage::E
 Keyspace::~Keyspace() {
   lane_.adapting().erase(id_);
   if (config_.counts) Lanes::count(lane_, -1);
+}
+
+// The end of the recovered log is no bound: a replica applies what others have committed before its own copy
+// is durable. A member that joins passes through all old states, whose rights may have been revoked since.
+Index Keyspace::index_shown_before() const {
+  constexpr Index unknown(UINT64_MAX);
+  const auto& stopped = node_.applied_at_last_stop();
+  if (!stopped || config_.replica.far.witness) return {};
+  if (const auto clean = stopped->find(id_); clean != stopped->end()) return clean->second;
+  const bool joins = config_.settings.initial.members.empty();
+  const bool ran_before = node_.incarnation() > 1 && !untouched_;
+  return joins || ran_before ? unknown : Index();
+}
+
+void Keyspace::confirm_state() {
+  if (replayed() || leader_.none() || std::exchange(confirming_, true)) return;
+  read(replicated_log::ReadMode::quorum, [this](const replica::Outcome<Index>&) { confirming_ = false; });
 }
 
 bool Keyspace::apart() const { return seated() || &lane_ != &node_.lanes().home(); }
@@ -110,7 +128,7 @@ bool Keyspace::drowsy(Duration quiet_for) const {
   const auto all = config_.protocols();
   const auto runs = std::ranges::find(all, protocol_name(), &Descriptor::name);
   return runs != all.end() && runs->family == Family::replicated_log &&
-         replica_->applied() == replica_->committed() && !replica_->rejoining() && !flush_due_;
+         replica_->applied() == replica_->committed() && !replica_->rejoining() && !flush_due_ && replayed();
 }
 
 void Keyspace::sleep() {
@@ -189,6 +207,7 @@ void Keyspace::propose(Bytes command, replica::Done done, std::uint64_t stream) 
 void Keyspace::read(replicated_log::ReadMode mode, replica::ReadDone done) {
   asked();
   auto answer = [this, done = lane_.back(std::move(done))](replica::Outcome<Index> outcome) mutable {
+    if (outcome) shown_before_ = {};
     done(std::move(outcome));
     lane_.tell_if_busy();
   };
@@ -199,7 +218,16 @@ void Keyspace::read(replicated_log::ReadMode mode, replica::ReadDone done) {
   });
 }
 
+void Keyspace::read_local(replica::ReadDone done) {
+  replayed() ? done(replica_->applied()) : read(replicated_log::ReadMode::quorum, std::move(done));
+}
+
 void Keyspace::read_from(Index index, replica::ReadDone done) {
+  if (!replayed()) {
+    return read_local([this, index, done = std::move(done)](replica::Outcome<Index> confirmed) mutable {
+      confirmed ? read_from(index, std::move(done)) : done(std::move(confirmed));
+    });
+  }
   asked();
   enter([this, index, done = lane_.back(std::move(done))](Env& env) mutable {
     replica_->read_from(env, index, std::move(done));
@@ -207,6 +235,7 @@ void Keyspace::read_from(Index index, replica::ReadDone done) {
 }
 
 void Keyspace::read_stale(Duration stale, replica::ReadDone done) {
+  if (!replayed()) return read_local(std::move(done));
   asked();
   enter([this, stale, done = lane_.back(std::move(done))](Env& env) mutable {
     replica_->read_stale(env, stale, std::move(done));
@@ -356,6 +385,7 @@ void Keyspace::tend() {
   if (claimed().closed_ || (asleep() && !flush_due_)) return;
   const Lane::Visit visit(lane_);
   if (tender_) tender_();
+  confirm_state();
   if (largest_request_ > large_request) lane_.weigh(until_next_time + largest_request_);
   if (const auto broken = replica_->check_invariants()) return halt("an invariant is broken: " + *broken);
   if (flush_due_ && !replica_->settled()) return;

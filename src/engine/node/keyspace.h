@@ -41,6 +41,7 @@ class Keyspace final : public Group, private replica::Host {
   void propose(Bytes command, replica::Done done, std::uint64_t stream = 0);
   void read(replicated_log::ReadMode mode, replica::ReadDone done);
   void read_from(Index index, replica::ReadDone done);
+  void read_local(replica::ReadDone done);  // at once if replayed(), or else as a linearizable read
   void read_stale(Duration stale, replica::ReadDone done);
   void reconfigure(std::vector<Member> base, std::vector<Member> members, replica::Done done);
   void transfer(NodeId to, replica::Done done);
@@ -79,9 +80,12 @@ class Keyspace final : public Group, private replica::Host {
   [[nodiscard]] bool once_removed(NodeId node) const { return claimed().replica_->once_removed(node); }
   // A command of that node was executed, ever.
   [[nodiscard]] bool has_session(NodeId node) const { return claimed().replica_->has_session(node); }
-  // Its state has all that its log held at the start. After a crash, only a leader can tell what of that
-  // counts.
-  [[nodiscard]] bool replayed() const { return claimed().replica_->applied() >= recovered_end_; }
+  // Whether the state is at least as new as any that this member has shown to a client. Until then nothing
+  // may be read from it, and no rights judged by it. After a crash, and at a member that has just joined,
+  // that takes one read which a quorum confirms. The keyspace asks for that read by itself.
+  [[nodiscard]] bool replayed() const { return claimed().replica_->applied() >= shown_before_; }
+  // Whether the state has everything that the log held when the node started.
+  [[nodiscard]] bool applied_recovered_log() const { return claimed().replica_->applied() >= recovered_end_; }
 
   // Called on each change of leader, from within the replica: it must not wait for anything.
   void on_leader_changed(std::function<void()> call) { claimed().leader_observer_ = std::move(call); }
@@ -133,6 +137,8 @@ class Keyspace final : public Group, private replica::Host {
 
   void asked(std::size_t bytes = 0);
   void active();
+  [[nodiscard]] Index index_shown_before() const;
+  void confirm_state();
 
   void send(NodeId to, Bytes frame) override;
   void persist(Ticket ticket, std::vector<Write> writes) override;
@@ -162,6 +168,8 @@ class Keyspace final : public Group, private replica::Host {
   std::shared_ptr<Probe> probe_;  // it outlives the completions that the replica holds
   std::unique_ptr<storage::EngineHome> home_;
   Index recovered_end_;
+  Index shown_before_;  // the highest index if it is not known
+  bool confirming_ = false;
   std::unique_ptr<replica::Replica> replica_;
   bool inside_ = false;
   bool dirty_ = false;  // something happened since the last turn

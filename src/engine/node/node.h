@@ -49,6 +49,9 @@ class Node {
   [[nodiscard]] NodeId id() const { return config_.self; }
   [[nodiscard]] ClusterId cluster() const { return config_.cluster; }
   [[nodiscard]] std::uint64_t incarnation() const { return config_.incarnation; }
+  [[nodiscard]] const std::optional<std::map<KeyspaceId, Index>>& applied_at_last_stop() const {
+    return config_.applied_at_last_stop;
+  }
   // Those of the configuration. A pool knows its seats.
   [[nodiscard]] Keyspace* keyspace(const std::string& name);  // null if there is none
   [[nodiscard]] std::vector<const Keyspace*> keyspaces() const;

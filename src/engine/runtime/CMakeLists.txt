@@ -1,6 +1,6 @@
 quorate_library(runtime
   SOURCES background.cc data_directory.cc files.cc holdings.cc identity.cc keys.cc links.cc log_writer.cc meeting.cc
-          node.cc reactor.cc reactors.cc real_io.cc restore.cc side.cc time_slice.cc
+          last_stop.cc node.cc reactor.cc reactors.cc real_io.cc restore.cc side.cc time_slice.cc
   DEPENDS quorate_core quorate_storage quorate_node_core quorate_net Boost::boost spdlog::spdlog Threads::Threads)
 quorate_test(runtime
   SOURCES holdings_test.cc identity_test.cc keys_test.cc lanes_test.cc meeting_test.cc node_fit_test.cc node_test.cc removed_test.cc restore_test.cc

@@ -8,6 +8,7 @@
 #include "core/codec.h"
 #include "core/id_text.h"
 #include "runtime/files.h"
+#include "runtime/last_stop.h"
 #include "runtime/reactors.h"
 #include "runtime/real_io.h"
 
@@ -87,10 +88,14 @@ std::expected<std::unique_ptr<Node>, std::string> Node::open(boost::asio::io_con
   config.identity = std::move(*identity);
   const auto keys = Keys::open(directory.path(), config.identity.node);
   if (!keys) return std::unexpected(keys.error());
+  auto last_stop = runtime::applied_at_last_stop(directory.path(), config.identity.cluster,
+                                                 config.identity.incarnation - 1);
   auto files = Files::open(std::move(directory), config);
   if (!files) return std::unexpected(files.error());
   auto io = std::make_unique<RealIo>(context, config, *keys, (*files)->log_disk());
-  std::unique_ptr<Node> node(new Node(context, without_io(config, *keys), std::move(io), *std::move(files)));
+  node::Config of_node = without_io(config, *keys);
+  of_node.applied_at_last_stop = std::move(last_stop);
+  std::unique_ptr<Node> node(new Node(context, std::move(of_node), std::move(io), *std::move(files)));
   node->reactors_ = std::make_unique<Reactors>(*node, *node->real_, config.cores);
   auto step = node->recover();
   if (step) step = node->real_->serve(*node, node->files_->take_log(), config.listen);
@@ -105,6 +110,11 @@ std::expected<void, std::string> Node::run() {
   close();
   if (const auto& reason = halted()) return std::unexpected(*reason);
   flush_states();
+  LastStop stop{cluster(), incarnation(), {}};
+  for (const auto& [id, keyspace] : all_keyspaces()) {
+    if (keyspace->replayed()) stop.applied.emplace(id, keyspace->replica().applied());
+  }
+  save_last_stop(files_->directory(), stop);
   return {};
 }
 

@@ -1,5 +1,5 @@
 quorate_library(http SOURCES connection.cc grpc.cc http1_session.cc http2_session.cc http2_stream.cc listener.cc
-                             plain_transport.cc rpc.cc tls_transport.cc
+                             gate.cc plain_transport.cc rpc.cc tls_transport.cc
                              share.cc strikes.cc
                              websocket_frames.cc websocket_session.cc
                              access.cc

@@ -3,6 +3,7 @@
 #include <boost/asio/post.hpp>
 #include <spdlog/spdlog.h>
 
+#include "http/gate.h"
 #include "http/http2_stream.h"
 #include "http/share.h"
 
@@ -38,6 +39,10 @@ bool Hub::asks_guest(std::string_view first_bytes) const {
   const std::string_view line = first_bytes.substr(0, first_bytes.find("\r\n"));
   const bool known = line.starts_with("GET ") || line.starts_with("POST ");
   return known && line.ends_with(" HTTP/1.1") && line.substr(line.find(' ') + 1).starts_with(guest_path);
+}
+
+void Hub::dispatch(Exchange& exchange) const {
+  gate != nullptr ? gate->pass(exchange, handler_of(exchange)) : handler_of(exchange).handle(exchange);
 }
 
 void Hub::flush_soon(Connection& connection) {

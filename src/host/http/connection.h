@@ -15,6 +15,7 @@
 namespace quorate::http {
 
 class Connection;
+class Gate;
 class Session;
 class StreamPool;
 
@@ -39,12 +40,15 @@ struct Hub {
   std::size_t arriving = 0;  // bytes of requests that the handler has not seen yet
   std::size_t calls = 0;     // open streams of HTTP/2
   bool plain_too = false;    // beside TLS
+  Gate* gate = nullptr;      // null: requests go straight to their handlers
   Strikes strikes;
   Handler* guest = nullptr;     // it has one path, and all below that
   std::string_view guest_path;  // a literal
 
   [[nodiscard]] Handler& handler_of(const Exchange& exchange) const;
   [[nodiscard]] bool asks_guest(std::string_view first_bytes) const;  // of a connection
+
+  void dispatch(Exchange& exchange) const;  // to its handler, through the gate
 
   // Output of one turn of the reactor is collected: connections with something to say are flushed once, after
   // the handlers that are ready now.

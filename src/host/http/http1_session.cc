@@ -9,6 +9,7 @@
 #include <boost/beast/http/string_body.hpp>
 
 #include "http/connection.h"
+#include "http/gate.h"
 #include "http/serial_exchange.h"
 #include "http/websocket_session.h"
 
@@ -197,9 +198,11 @@ class Http1Session final : public Session {
     account(0);
     body_since_.reset();
     exchange_ = std::make_unique<Http1Exchange>(*parser_, hub_, connection_);
-    if (asks_for_websocket(parser_->get()) && hub_.handler->speaks_websocket(*exchange_)) return change();
+    const bool open = hub_.gate == nullptr || hub_.gate->is_open();
+    if (open && asks_for_websocket(parser_->get()) && hub_.handler->speaks_websocket(*exchange_))
+      return change();
     pipelined();
-    hub_.handler_of(*exchange_).handle(*exchange_);
+    hub_.dispatch(*exchange_);
     const std::string body = std::exchange(parser_->get().body(), {});  // not kept while the answer lasts
     const ReceiverPtr receiver = exchange_->receiver();
     if (!receiver) return;

@@ -263,7 +263,7 @@ void Http2Session::dispatch(Http2Stream& stream) {
     static constexpr Field plain[] = {{"content-length", "0", true}};
     return stream.respond(431, plain, true);
   }
-  hub_.handler_of(stream).handle(stream);
+  hub_.dispatch(stream);
 }
 
 void Http2Session::end_request(Http2Stream& stream) {

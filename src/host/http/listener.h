@@ -39,6 +39,8 @@ class Listener {
     hub_.guest = &guest;
   }
 
+  void guard_with(Gate* gate) { hub_.gate = gate; }  // it outlives the connections; null: none
+
   // A client that somebody else has accepted, on the same `io`. Neither needs listen(). A client beyond the
   // limits, or after shutdown() or close(), is turned away: the socket is closed, or null is returned.
   void adopt(Tcp::socket socket);

@@ -10,6 +10,7 @@
 #include "net/socket_file.h"
 #include "observatory/pages.h"
 #include "server/pool/door.h"
+#include "server/restart_gate.h"
 #include "tls/self_signed.h"
 
 namespace quorate::server {
@@ -86,10 +87,12 @@ std::expected<void, std::string> Listeners::listen(const net::Address& address, 
                                                    const char* whom, const http::Limits& limits,
                                                    http::Speaker speaker) {
   const Keyspace& config = served_.config;
+  if (!gate_) gate_ = make_restart_gate(served_);
   const bool for_clients = served_.door != nullptr && std::ranges::count(config.listen, address) != 0;
   if (for_clients && served_.log != nullptr && served_.log->seated()) {
     auto& listener =
         *all_.emplace_back(std::make_unique<http::Listener>(served_.io, handler, limits, tls_of(address)));
+    listener.guard_with(gate_.get());
     if (speaker) listener.speak(std::move(speaker));
     host_dashboard(listener, address);
     served_.door->attach(listener, config);
@@ -102,6 +105,7 @@ std::expected<void, std::string> Listeners::listen(const net::Address& address, 
   if (!address.path.empty()) socket_files_.push_back(address.path);
   tls::Context* tls = tls_of(address);
   auto listener = std::make_unique<http::Listener>(served_.io, handler, limits, tls);
+  listener->guard_with(gate_.get());
   const bool both = tls != nullptr && !address.tls;
   if (both) listener->serve_plain_too();
   const bool http = !speaker;

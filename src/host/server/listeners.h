@@ -10,6 +10,7 @@
 
 #include <boost/asio/steady_timer.hpp>
 
+#include "http/gate.h"
 #include "http/listener.h"
 #include "observatory/subjects.h"
 #include "server/service.h"
@@ -52,6 +53,7 @@ class Listeners {
   std::shared_ptr<tls::Context> metrics_tls_;
   std::unique_ptr<DashboardPages> dashboard_;
   std::vector<std::unique_ptr<http::Listener>> all_;
+  std::unique_ptr<http::Gate> gate_;
   std::vector<std::string> socket_files_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -248,7 +248,8 @@ bool Responder::respond(std::string_view packet, Over over, std::string& out, st
   const auto rights = model_.authorizer(settings_.caller);
   if (request->problem != Rcode::no_error) {
     response.finish(request->problem, false, false);
-  } else if (!rights || model_.catalog().hosts().empty()) {
+  } else if (!rights || model_.catalog().hosts().empty() ||
+             (settings_.may_answer && !settings_.may_answer())) {
     // A node that has not got the catalog yet must not deny that names exist.
     response.finish(Rcode::server_failure, false, false);
   } else {

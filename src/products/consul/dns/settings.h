@@ -30,6 +30,7 @@ struct Settings {
   bool only_passing = false;                         // instances that warn are left out too
   std::size_t udp_answer_limit = 3;                  // records in an answer of at most 512 bytes
   bool enable_truncate = false;                      // an answer that leaves records out says so (TC)
+  std::function<bool()> may_answer = {};  // false: the catalog is older than one that was served before
 };
 
 }  // namespace quorate::api::dns

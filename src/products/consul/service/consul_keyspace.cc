@@ -190,8 +190,9 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
   std::expected<void, std::string> open_agent() {
     if (const std::string why = consul_objection(served_.config); !why.empty()) return std::unexpected(why);
     checks_.emplace(io_, static_cast<OwnEntry&>(*this), join_.node.name, config_);
-    dns_.emplace(io_, model(), dns_settings(config_, port_.agent().settings),
-                 http::Limits{.descriptors = served_.descriptors});
+    auto of_dns = dns_settings(config_, port_.agent().settings);
+    of_dns.may_answer = [this] { return served_.keyspace.replayed(); };
+    dns_.emplace(io_, model(), std::move(of_dns), http::Limits{.descriptors = served_.descriptors});
     links_.emplace(io_, static_cast<Backend&>(*this), *dns_);
     for (const auto& step :
          {presence_.read_files([this](const auto& definition) { return accepts(definition); }),

@@ -60,7 +60,7 @@ void ZooStopwatch::applied() {
 void ZooStopwatch::note_replay() {
   if (batch_since_) replay_time_ += Clock::now() - *batch_since_;
   batch_since_.reset();
-  if (!served_.keyspace.replayed()) return;
+  if (!served_.keyspace.applied_recovered_log()) return;
   replaying_ = false;
   auto& arrivals = port_.counts.arrivals;
   arrivals.replayed.note(static_cast<double>(model_.statistics().applied.changes));

@@ -144,6 +144,7 @@ bool ZookeeperKeyspace::read_only() const {
 Standing ZookeeperKeyspace::standing() const {
   const auto& keyspace = served_.keyspace;
   if (keyspace.leader().none()) return {.role = read_only() ? Role::read_only : Role::looking};
+  if (!keyspace.replayed()) return {.role = Role::looking};
   const auto members = keyspace.status().membership;
   Standing standing{.voters = static_cast<std::size_t>(std::ranges::count_if(
                         members.members, [&](const Member& m) { return members.votes(m.id); }))};
