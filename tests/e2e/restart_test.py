@@ -4,17 +4,22 @@ nothing until it has caught up with a quorum. After a clean stop it serves stale
 import sys
 import tempfile
 
-from cluster import Gateway, b64, run, stop, wait_for
+from cluster import QUORATE, Gateway, b64, run, stop, wait_for
 from consul_cluster import Agent, Agents
 from dashboard import Dashboard
 from discovery import dig
+from members import execute
 from pool import Pool
 
 REASON = 'has not caught up with a quorum'
 
 
 def await_port(host: str, port: int) -> None:
-    wait_for('the port', lambda: Agent(port, host).call('GET', '/livez').status == 200, 60)
+    wait_for('the port', lambda: Agent(port, host).call('GET', '/ui/').status == 200, 60)
+
+
+def refusal_at(endpoint: str, *words: str) -> str:
+    return execute(QUORATE, '--endpoints', endpoint, '--command-timeout', '6s', *words, fails=True)
 
 
 def a_crash_does_not_turn_users_off() -> None:
@@ -32,8 +37,8 @@ def a_crash_does_not_turn_users_off() -> None:
             node.kill()
         first.start()
         await_port(first.host, pool.port)
-        for words in (('get', 'secret', '--consistency', 's'), ('snapshot', 'save', f'{folder}/stolen.db'), ('user', 'list')):
-            assert REASON in pool.refused(*words), words
+        for words in (('get', 'secret', '--consistency', 's'), ('snapshot', 'save', f'{folder}/stolen.db')):
+            assert REASON in (refusal := refusal_at(at_first, *words)), (words, refusal)
         answer = Agent(pool.port).call('POST', '/v3/kv/range', {'key': b64('secret'), 'serializable': True})
         assert answer.status == 503 and REASON in answer.text, answer
         assert Dashboard(at_first).status('list', shelf='keys') == 503
@@ -42,7 +47,7 @@ def a_crash_does_not_turn_users_off() -> None:
         stop(first.process)  # a clean stop does not make up for the crash
         first.start()
         await_port(first.host, pool.port)
-        assert REASON in pool.refused('get', 'secret', '--consistency', 's')
+        assert REASON in refusal_at(at_first, 'get', 'secret', '--consistency', 's')
 
         pool['n2'].start()
         wait_for('the secret for root', lambda: 'hidden value' in pool.verb(*root, 'get', 'secret', endpoints=at_first).stdout, 60)

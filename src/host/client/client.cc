@@ -21,10 +21,16 @@ bool unproven(const Status& status) {
          status.message == "etcdserver: revision of auth store is old";
 }
 
+// A restarted member has held the request back and then refused it (server/restart_gate.h). It has done
+// nothing.
+bool not_caught_up(const Status& status) {
+  return status.message.starts_with("this member has not caught up");
+}
+
 // Whether another endpoint may do better.
 bool retriable(const Status& status, bool repeatable) {
   if (status.code != Code::unavailable) return false;
-  if (repeatable || !status.may_have_happened) return true;
+  if (repeatable || !status.may_have_happened || not_caught_up(status)) return true;
   // The server tells that it did not even propose it.
   return status.message == "etcdserver: no leader" || status.message == "etcdserver: not leader";
 }
@@ -139,6 +145,9 @@ std::expected<std::string, Status> Client::call_bytes(std::string_view path, con
     // Nobody listens at any endpoint: waiting rarely helps a command line, so say so at once.
     if (round_done && answer.error().message.starts_with("cannot connect")) return answer;
     if (Clock::now() + kPauseBetweenRounds >= deadline) return answer;
+    // Another attempt would be held back too, and its timeout would hide the reason.
+    if (round_done && not_caught_up(answer.error()) && Clock::now() + std::chrono::seconds(2) >= deadline)
+      return answer;
     if (round_done) loop_.run_until([] { return false; }, Clock::now() + kPauseBetweenRounds);
   }
 }
