@@ -108,7 +108,7 @@ Rosters::Kept Rosters::make(const Meaning& meaning, const catalog::Authorizer& r
     });
     made.roster = roster_of(instances, "", {});
   } else {
-    const catalog::Asker asker{std::string(agent), settings_.datacenter, settings_.caller};
+    const catalog::Asker asker{agent, settings_.datacenter, settings_.caller};
     if (const auto query = catalog::resolve(model_, meaning.subject, asker)) {
       made.topic.name = catalog::lower(query->service);
       auto instances = catalog::execute(model_, *query, asker);
