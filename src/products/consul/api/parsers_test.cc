@@ -51,6 +51,20 @@ TEST(ConsulFilter, Selects) {
     EXPECT_THROW(Filter(bad, sample), Reply) << bad;
 }
 
+TEST(ConsulFilter, APatternIsOneOfGo) {
+  const auto matches = [](const std::string& pattern, const std::string& name) {
+    return Filter("Name matches `" + pattern + "`", sample).passes(R"({"Name":")" + name + "\"}");
+  };
+  EXPECT_TRUE(matches("^M.nchen$", "München"));
+  EXPECT_TRUE(matches("(?i)^MÜNCHEN$", "München"));
+  EXPECT_TRUE(matches(R"(^\p{Greek}+$)", "αβγ"));
+  EXPECT_TRUE(matches("^(?P<first>a)(?<second>b)$", "ab"));
+  EXPECT_TRUE(matches(R"(^\(?<a$)", "<a"));
+  EXPECT_FALSE(matches("^..$", "ü"));
+  for (const char* only_perl : {"a(?=b)", "(?<=a)b", R"((a)\1)"})
+    EXPECT_THROW(matches(only_perl, "ab"), Reply) << only_perl;
+}
+
 TEST(ConsulFilter, APatternTakesBoundedSteps) {
   EXPECT_FALSE(
       Filter("Name matches `^(a*)*(a*)*b$`", sample).passes(R"({"Name":")" + std::string(500, 'a') + "\"}"));

@@ -1,14 +1,11 @@
 #include "consul/model/pattern.h"
 
-#include <exception>
-
-#define BOOST_REGEX_MAX_STATE_COUNT 100'000  // about a millisecond
-#include <boost/regex.hpp>
+#include <re2/re2.h>
 
 namespace quorate::models::consul {
 
-struct Pattern::Compiled {
-  boost::regex regex;
+struct Pattern::Compiled : RE2 {
+  using RE2::RE2;
 };
 
 Pattern::Pattern(std::string_view expression) {
@@ -16,28 +13,33 @@ Pattern::Pattern(std::string_view expression) {
     error_ = "a regular expression may have " + std::to_string(longest) + " bytes at most";
     return;
   }
-  std::string text(expression);
-  for (std::size_t at = 0; (at = text.find("(?P<", at)) != std::string::npos;)
-    text.erase(at + 2, 1);  // Go's spelling of a named group
-  try {
-    // As in Go, ^ and $ are the ends of the text, and a dot is no line break.
-    constexpr auto flags = boost::regex::perl | boost::regex::no_mod_m | boost::regex::no_mod_s;
-    compiled_ = std::make_shared<const Compiled>(Compiled{boost::regex(text, flags)});
-  } catch (const std::exception& wrong) {
-    error_ = wrong.what();
+  // Go also takes (?<name>...) for a named group, and Debian's RE2 only (?P<name>...).
+  std::string text;
+  for (std::size_t at = 0; at < expression.size(); ++at) {
+    text += expression[at];
+    if (expression[at] == '\\' && at + 1 < expression.size()) {
+      text += expression[++at];
+    } else if (expression.substr(at).starts_with("(?<")) {
+      text += "?P";
+      ++at;
+    }
   }
+  RE2::Options options;
+  options.set_log_errors(false);
+  options.set_max_mem(1 << 20);
+  compiled_ = std::make_shared<const Compiled>(text, options);
+  if (!compiled_->ok()) error_ = compiled_->error();
 }
 
 std::optional<std::vector<std::string>> Pattern::search(std::string_view text) const {
-  boost::cmatch found;
-  try {
-    if (!compiled_ || !boost::regex_search(text.begin(), text.end(), found, compiled_->regex))
-      return std::nullopt;
-  } catch (const std::exception&) {
+  if (!error_.empty()) return std::nullopt;
+  const int count = 1 + compiled_->NumberOfCapturingGroups();
+  std::vector<re2::StringPiece> found(static_cast<std::size_t>(count));
+  if (!compiled_->Match({text.data(), text.size()}, 0, text.size(), RE2::UNANCHORED, found.data(), count))
     return std::nullopt;
-  }
   std::vector<std::string> groups;
-  for (const auto& group : found) groups.push_back(group.str());
+  groups.reserve(found.size());
+  for (const auto& group : found) groups.emplace_back(group.begin(), group.end());
   return groups;
 }
 

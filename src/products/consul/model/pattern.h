@@ -1,4 +1,4 @@
-// A regular expression that a client gave. A match takes a bounded number of steps.
+// A regular expression in Go's syntax, on UTF-8 text. A match takes time in proportion to the text.
 #pragma once
 
 #include <memory>
@@ -15,7 +15,7 @@ class Pattern {
 
   explicit Pattern(std::string_view expression);
   [[nodiscard]] const std::string& error() const { return error_; }  // empty: it is well formed
-  // The first match in `text`, then its groups. Nothing also where the steps did not suffice.
+  // Returns the first match in `text`, followed by its groups.
   [[nodiscard]] std::optional<std::vector<std::string>> search(std::string_view text) const;
 
  private:
