@@ -8,6 +8,7 @@
 #include "quorate/detail/config.h"
 #include "quorate/detail/exception.h"
 #include "quorate/detail/host.h"
+#include "quorate/detail/leadership.h"
 
 namespace quorate {
 namespace {
@@ -52,21 +53,48 @@ replica::ReadDone answering(runtime::Keyspace& keyspace, std::string query, Repl
       };
 }
 
+auto proposing(std::string command) {
+  const auto error = embedding::too_large(command);
+  return [error, bytes = Bytes::adopt(std::move(command))](runtime::Keyspace& keyspace,
+                                                           Reply<std::string> reply) {
+    if (error) return reply.set(std::unexpected(*error));
+    if (keyspace.replica().far().witness) return reply.set(invalid("a witness takes no commands"));
+    auto done = [reply = std::move(reply)](const replica::Outcome<Bytes>& result) mutable {
+      result ? reply.set(result->str()) : reply.fail(result.error());
+    };
+    constexpr std::uint64_t stream = 1;  // one stream keeps the order of the calls
+    keyspace.propose(bytes, std::move(done), stream);
+  };
+}
+
+auto reading(std::string query, Consistency consistency) {
+  return [query = std::move(query), consistency](runtime::Keyspace& keyspace,
+                                                 Reply<std::string> reply) mutable {
+    auto answer = answering(keyspace, std::move(query), std::move(reply));
+    if (consistency == Consistency::local) return keyspace.read_local(std::move(answer));
+    using replicated_log::ReadMode;
+    keyspace.read(consistency == Consistency::lease ? ReadMode::lease : ReadMode::quorum, std::move(answer));
+  };
+}
+
 }  // namespace
 
 class Node::Running {
  public:
   using Edit = std::function<Result<>(const runtime::Keyspace&, std::vector<Member>&)>;
 
-  Result<> start(const std::string& path, runtime::NodeConfig config) {
+  Result<> start(const NodeOptions& options, runtime::NodeConfig config) {
     const std::string name = config.keyspaces.front().name;
     tls_ = config.links.dial_tls != nullptr;
-    auto directory = runtime::DataDirectory::open(path);
+    auto directory = runtime::DataDirectory::open(options.directory);
     if (!directory) return invalid(directory.error());
     const auto node = host_.open(std::move(*directory), std::move(config));
     if (!node) return std::unexpected(node.error());
     keyspace_ = (*node)->keyspace(name);
-    host_.start();
+    if (options.on_leader_start || options.on_leader_stop) leadership_.emplace(*keyspace_, options);
+    host_.start([this] {
+      if (leadership_) leadership_->end();
+    });
     return {};
   }
 
@@ -78,6 +106,13 @@ class Node::Running {
     return host_.submit<T>([keyspace = keyspace_, work = std::move(work)](Reply<T> reply) mutable {
       work(*keyspace, std::move(reply));
     });
+  }
+
+  template <class Work>
+  void post(Work work, Completion<std::string> done) {
+    host_.post([keyspace = keyspace_, work = std::move(work)](
+                   Reply<std::string> reply) mutable { work(*keyspace, std::move(reply)); },
+               Reply<std::string>(std::move(done)));
   }
 
   // The read comes first, so that `edit` sees the changes that were made at other nodes.
@@ -100,6 +135,7 @@ class Node::Running {
  private:
   runtime::Keyspace* keyspace_ = nullptr;
   bool tls_ = false;
+  std::optional<embedding::Leadership> leadership_;  // the node in host_ calls it until that is destroyed
   embedding::Host host_;
 };
 
@@ -113,7 +149,7 @@ Result<Node> Node::open(const NodeOptions& options, MakeStateMachine make) {
   if (!config) return invalid(config.error());
   auto running = std::make_unique<Running>();
   try {
-    const auto started = running->start(options.directory, std::move(*config));
+    const auto started = running->start(options, std::move(*config));
     if (!started) return std::unexpected(started.error());
   } catch (...) {
     return invalid("exception: " + embedding::exception_text());
@@ -124,30 +160,19 @@ Result<Node> Node::open(const NodeOptions& options, MakeStateMachine make) {
 void Node::stop() { running_->stop(); }
 
 std::future<Result<std::string>> Node::propose_async(std::string command) {
-  const auto error = embedding::too_large(command);
-  auto work = [error, bytes = Bytes::adopt(std::move(command))](runtime::Keyspace& keyspace,
-                                                                Reply<std::string> reply) {
-    if (error) return reply.set(std::unexpected(*error));
-    if (keyspace.replica().far().witness) return reply.set(invalid("a witness takes no commands"));
-    auto done = [reply = std::move(reply)](const replica::Outcome<Bytes>& result) mutable {
-      result ? reply.set(result->str()) : reply.fail(result.error());
-    };
-    constexpr std::uint64_t stream = 1;  // one stream keeps the order of the calls
-    keyspace.propose(bytes, std::move(done), stream);
-  };
-  return running_->submit<std::string>(std::move(work));
+  return running_->submit<std::string>(proposing(std::move(command)));
+}
+
+void Node::propose_then(std::string command, Completion<std::string> done) {
+  running_->post(proposing(std::move(command)), std::move(done));
 }
 
 std::future<Result<std::string>> Node::read_async(std::string query, Consistency consistency) {
-  auto work = [query = std::move(query), consistency](runtime::Keyspace& keyspace,
-                                                      Reply<std::string> reply) mutable {
-    if (consistency == Consistency::local)
-      return keyspace.read_local(answering(keyspace, std::move(query), std::move(reply)));
-    using replicated_log::ReadMode;
-    keyspace.read(consistency == Consistency::lease ? ReadMode::lease : ReadMode::quorum,
-                  answering(keyspace, std::move(query), std::move(reply)));
-  };
-  return running_->submit<std::string>(std::move(work));
+  return running_->submit<std::string>(reading(std::move(query), consistency));
+}
+
+void Node::read_then(std::string query, Consistency consistency, Completion<std::string> done) {
+  running_->post(reading(std::move(query), consistency), std::move(done));
 }
 
 std::future<Result<std::string>> Node::read_from_async(std::uint64_t index, std::string query) {

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <expected>
+#include <functional>
 #include <future>
 #include <map>
 #include <memory>
@@ -32,6 +33,12 @@ struct Error {
 
 template <class T = void>
 using Result = std::expected<T, Error>;
+
+// Gets the result of a request, exactly once. It runs on the node's thread, so it must be short and must not
+// wait. It may start further requests with the calls that end in _then. Once the node has stopped, it runs at
+// once on the caller's thread.
+template <class T = void>
+using Completion = std::move_only_function<void(Result<T>)>;
 
 // The address of each node by its id. An address is "host:port" or "[IPv6]:port".
 using Addresses = std::map<std::uint64_t, std::string>;
@@ -75,6 +82,12 @@ struct NodeOptions {
   // It votes, keeps no state and never keeps the lead. Commands and reads at it are `invalid`. It needs
   // "raft", "multi_paxos" or "zab".
   bool witness = false;
+  // Called when this node has become the leader and has executed every command of earlier leaders. Both
+  // callbacks run on the node's thread, under the rules of a Completion, and they alternate.
+  std::function<void(std::uint64_t term)> on_leader_start = {};
+  // Called when this node learns that it does not lead any more, or stops. Another node may have begun to
+  // lead before that, so fence work outside of the state machine with the term.
+  std::function<void()> on_leader_stop = {};
 };
 
 enum class Consistency : std::uint8_t {
@@ -98,7 +111,8 @@ struct NodeStatus {
 // from within the state machine. Every call works at every member: a follower forwards it to the leader.
 //
 // Each request has two forms. NAME() blocks. NAME_async() returns a future at once. The future always becomes
-// ready and never throws. Dropping it neither blocks nor cancels the request.
+// ready and never throws. Dropping it neither blocks nor cancels the request. Commands and reads have a third
+// form, NAME_then(), which returns at once and calls a Completion.
 class Node {
  public:
   static constexpr std::size_t max_command_bytes = 4U << 20U;
@@ -120,6 +134,7 @@ class Node {
     return propose_async(std::move(command)).get();
   }
   std::future<Result<std::string>> propose_async(std::string command);
+  void propose_then(std::string command, Completion<std::string> done);
 
   // Returns StateMachine::answer() for `query`, from a state as fresh as `consistency` demands.
   [[nodiscard]] Result<std::string> read(std::string query,
@@ -128,6 +143,7 @@ class Node {
   }
   std::future<Result<std::string>> read_async(std::string query,
                                               Consistency consistency = Consistency::linearizable);
+  void read_then(std::string query, Consistency consistency, Completion<std::string> done);
 
   // Reads at this node, once it has executed the log up to `index`. Needs no majority. Pass
   // NodeStatus::applied of the node that a client used last: the client then sees its own writes, and never

@@ -1,5 +1,7 @@
 #include "quorate/node.h"
 
+#include <filesystem>
+#include <mutex>
 #include <thread>
 
 #include <gmock/gmock.h>
@@ -47,6 +49,87 @@ class PublicNode : public testing::Test {
   runtime::TestDirectory directory_;
   std::map<std::uint64_t, ReservedPort> ports_;
 };
+
+TEST_F(PublicNode, ACompletionMayStartTheNextRequestAndMayThrow) {
+  Node node = open(options(1, 1)).value();
+  std::promise<std::string> last;
+  node.propose_then("a", [&](const Result<std::string>& first) {
+    EXPECT_EQ(text(first), "a");
+    EXPECT_THAT(failure(node.propose("never")), HasSubstr("must not call"));
+    node.read_then("", Consistency::linearizable,
+                   [&](const Result<std::string>& read) { last.set_value(text(read)); });
+    throw std::runtime_error("of the program");
+  });
+  EXPECT_EQ(last.get_future().get(), "a");
+  EXPECT_EQ(text(node.propose("b")), "ab");
+  node.stop();
+  std::string after_stop;
+  node.propose_then(
+      "c", [&](const Result<std::string>& result) { after_stop = failure(result, Error::Code::stopped); });
+  EXPECT_THAT(after_stop, HasSubstr("has stopped"));
+}
+
+TEST_F(PublicNode, TheCallbacksOfLeadershipAlternateAndFollowTheLeader) {
+  std::mutex mutex;
+  std::map<std::uint64_t, std::uint64_t> terms;  // of the nodes that were told that they lead
+  const auto term_of = [&](std::uint64_t id) {
+    const std::lock_guard lock(mutex);
+    return terms.contains(id) ? terms.at(id) : 0;
+  };
+  std::vector<Node> nodes;
+  for (std::uint64_t id = 1; id <= 2; ++id) {
+    NodeOptions its = options(id, 2);
+    its.on_leader_start = [&, id](std::uint64_t term) {
+      const std::lock_guard lock(mutex);
+      EXPECT_TRUE(terms.emplace(id, term).second);
+    };
+    its.on_leader_stop = [&, id] {
+      const std::lock_guard lock(mutex);
+      EXPECT_EQ(terms.erase(id), 1U);
+    };
+    nodes.push_back(open(its).value());
+  }
+  std::uint64_t first = 0;
+  ASSERT_TRUE(eventually([&] { return nodes[0].move_leader(1) && (first = term_of(1)) != 0; }));
+  EXPECT_TRUE(eventually([&] { return nodes[0].move_leader(2) && term_of(2) > first && term_of(1) == 0; }));
+  nodes.clear();
+  EXPECT_TRUE(terms.empty());
+}
+
+TEST_F(PublicNode, ACommandKnowsItsLogIndex) {
+  struct Indexed final : StateMachine {
+    std::string execute(std::string_view /*command*/, Store& store) override {
+      return std::to_string(store.log_index());
+    }
+    [[nodiscard]] std::string answer(std::string_view /*query*/, const Store& /*store*/) const override {
+      return {};
+    }
+  };
+  Node node = Node::open(options(1, 1), [] { return std::make_unique<Indexed>(); }).value();
+  const auto first = std::stoull(text(node.propose("")));
+  const auto second = std::stoull(text(node.propose("")));
+  EXPECT_LT(first, second);
+  EXPECT_EQ(second, node.status()->applied);
+}
+
+TEST_F(PublicNode, ALocalReadAfterACrashNeedsAMajorityOnce) {
+  {
+    Node first = open(options(1, 2)).value();
+    const Node second = open(options(2, 2)).value();
+    ASSERT_EQ(text(first.propose("a")), "a");
+  }
+  NodeOptions alone = options(1, 2);
+  alone.request_timeout = 300ms;
+  EXPECT_EQ(text(open(alone)->read("", Consistency::local)), "a");
+  ASSERT_TRUE(std::filesystem::remove(alone.directory + "/last-stop"));  // as a crash leaves it
+  Node crashed = open(alone).value();
+  EXPECT_EQ(failure(crashed.read("", Consistency::local), Error::Code::unavailable), "no leader");
+  EXPECT_EQ(failure(crashed.read_from(1, ""), Error::Code::unavailable), "no leader");
+  std::optional<Node> second = open(options(2, 2)).value();
+  ASSERT_TRUE(eventually([&] { return text(crashed.read("", Consistency::local)) == "a"; }));
+  second.reset();
+  EXPECT_EQ(text(crashed.read("", Consistency::local)), "a");
+}
 
 TEST_F(PublicNode, EveryMemberTakesCommandsInTheOrderOfTheCalls) {
   std::vector<Node> nodes;

@@ -92,6 +92,8 @@ class Pool::Running final : private cluster::Listener {
          }});
     const auto node = host.open(std::move(config.directory), std::move(config.node));
     if (!node) return std::unexpected(node.error());
+    node_ = *node;
+    is_witness_ = options.witness;
     pool->listen(this);
     if (pool->founded()) changed();
     porter_.emplace(**node, *pool,
@@ -105,21 +107,48 @@ class Pool::Running final : private cluster::Listener {
   // answered.
   std::future<Result<std::string>> route(std::string name, Asked::Kind kind, Bytes request,
                                          NodeId* at = nullptr) {
+    return host.submit<std::string>(
+        [=, this, name = std::move(name), request = std::move(request)](Reply<std::string> reply) {
+          route_now(name, kind, request, at, std::move(reply));
+        });
+  }
+
+  std::future<Result<std::string>> read_stale(std::string name, Duration stale, Bytes request) {
     return host.submit<std::string>([=, this, name = std::move(name),
                                      request = std::move(request)](Reply<std::string> reply) {
-      auto go = [=, this,
-                 reply = std::move(reply)](const std::expected<void, cluster::Refusal>& fresh) mutable {
-        if (!fresh) return reply.set(refused(fresh.error(), Error::Code::unavailable));
-        const auto serial = serial_of(pool->atlas(), name);
-        if (!serial) return reply.set(std::unexpected(serial.error()));
-        pool->route({*serial, kind, request, patience_, at != nullptr ? *at : NodeId()},
-                    [at, reply = std::move(reply)](const replica::Outcome<Bytes>& result, NodeId by) mutable {
-                      if (at != nullptr && result) *at = by;
-                      result ? reply.set(embedding::from_guest(*result)) : reply.fail(result.error());
-                    });
-      };
-      pool->atlas().keyspace_named(name) != nullptr ? go({}) : pool->refresh(std::move(go));
+      if (stale < 0ms || stale > 1h) return reply.set(invalid("stale must be between 0 and 1 hour"));
+      const cluster::KeyspaceRow* row = pool->atlas().keyspace_named(name);
+      runtime::Keyspace* local =
+          row != nullptr && row->serial != cluster::directory_serial ? pool->replica(row->serial) : nullptr;
+      const cluster::Seat* seat = local != nullptr ? row->seat(local->self()) : nullptr;
+      if (seat == nullptr || seat->stage != cluster::Stage::voting || is_witness_)
+        return route_now(name, Asked::Kind::query, request, nullptr, std::move(reply));
+      // The keyspace's own reactor reads, so that the others need not stand still.
+      local->lane().run([node = node_, id = local->id(), stale, request, reply = std::move(reply)]() mutable {
+        runtime::Keyspace* still = node->find(id);
+        if (still == nullptr) return reply.fail(replica::Failure::no_leader);
+        still->read_stale(stale, [still, request,
+                                  reply = std::move(reply)](const replica::Outcome<Index>& fresh) mutable {
+          fresh ? reply.set(embedding::from_guest(still->model().query(request))) : reply.fail(fresh.error());
+        });
+      });
     });
+  }
+
+  void route_now(const std::string& name, Asked::Kind kind, const Bytes& request, NodeId* at,
+                 Reply<std::string> reply) {
+    auto go = [=, this,
+               reply = std::move(reply)](const std::expected<void, cluster::Refusal>& fresh) mutable {
+      if (!fresh) return reply.set(refused(fresh.error(), Error::Code::unavailable));
+      const auto serial = serial_of(pool->atlas(), name);
+      if (!serial) return reply.set(std::unexpected(serial.error()));
+      pool->route({*serial, kind, request, patience_, at != nullptr ? *at : NodeId()},
+                  [at, reply = std::move(reply)](const replica::Outcome<Bytes>& result, NodeId by) mutable {
+                    if (at != nullptr && result) *at = by;
+                    result ? reply.set(embedding::from_guest(*result)) : reply.fail(result.error());
+                  });
+    };
+    pool->atlas().keyspace_named(name) != nullptr ? go({}) : pool->refresh(std::move(go));
   }
 
   // The wish sees every change that was done before the call. Gives the token as it is afterwards.
@@ -218,6 +247,8 @@ class Pool::Running final : private cluster::Listener {
     if (!std::exchange(marked_, true)) joining::mark_as_pooled(directory_);
   }
 
+  runtime::Node* node_ = nullptr;
+  bool is_witness_ = false;
   std::string directory_;
   Duration patience_{};
   std::optional<joining::Porter> porter_;
@@ -261,6 +292,11 @@ std::future<Result<std::string>> Pool::read_async(std::string keyspace, std::str
                            : consistency == Consistency::lease ? Asked::Kind::lease_query
                                                                : Asked::Kind::query;
   return running_->route(std::move(keyspace), kind, embedding::for_guest(Errand::own, query));
+}
+
+std::future<Result<std::string>> Pool::read_stale_async(std::string keyspace, std::chrono::milliseconds stale,
+                                                        std::string query) {
+  return running_->read_stale(std::move(keyspace), stale, embedding::for_guest(Errand::own, query));
 }
 
 Result<> Pool::create(const KeyspaceOptions& keyspace) { return running_->create(keyspace, false); }

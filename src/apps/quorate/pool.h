@@ -97,7 +97,7 @@ struct PoolStatus {
 };
 
 // As a Node, it runs on threads of its own, and any thread may call it, except from within a state machine.
-// Every call works at every node, also at one without a replica of the keyspace. Calls block, but for the two
+// Every call works at every node, also at one without a replica of the keyspace. Calls block, but for those
 // that return a future. A change of the pool that is `timed_out` may still come.
 class Pool {
  public:
@@ -120,6 +120,14 @@ class Pool {
   }
   std::future<Result<std::string>> read_async(std::string keyspace, std::string query,
                                               Consistency consistency = Consistency::linearizable);
+
+  // As in Node. A node without a replica of the keyspace makes a linearizable read at one that has it.
+  [[nodiscard]] Result<std::string> read_stale(std::string keyspace, std::chrono::milliseconds stale,
+                                               std::string query) {
+    return read_stale_async(std::move(keyspace), stale, std::move(query)).get();
+  }
+  std::future<Result<std::string>> read_stale_async(std::string keyspace, std::chrono::milliseconds stale,
+                                                    std::string query);
 
   // Creates an empty keyspace. The pool chooses its nodes.
   [[nodiscard]] Result<> create(const KeyspaceOptions& keyspace);

@@ -103,6 +103,10 @@ TEST_F(LibraryPool, TwoSitesAndAWitnessSurviveTheLossOfOne) {
   ASSERT_EQ(count(at("w"), "k"), "0");
   EXPECT_EQ(text(at("w").propose("k", "+")), "1");
   EXPECT_EQ(text(at("w").read("k", "", Consistency::local)).size(), 1U) << "a full replica answers";
+  for (const char* name : {"a", "b", "w"})
+    EXPECT_TRUE(eventually([&] { return text(at(name).read_stale("k", 100ms, "")) == "1"; })) << name;
+  EXPECT_THAT(failure(at("b").read_stale("k", 2h, "")), testing::HasSubstr("between 0 and 1 hour"));
+  EXPECT_THAT(failure(at("b").read_stale("none", 1s, "")), testing::HasSubstr("no keyspace"));
   nodes.erase("a");
   EXPECT_EQ(count(at("w"), "k"), "1");
   nodes.erase("w");

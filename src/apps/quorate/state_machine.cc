@@ -60,6 +60,12 @@ void StateMachine::open(storage::Engine& state) {
   load(store_);
 }
 
+std::optional<Bytes> StateMachine::begin_at(const models::Place& place, const Bytes& command,
+                                            storage::Transaction& txn, models::Pace& pace) {
+  store_.log_index_ = place.index.value;
+  return begin(command, txn, pace);
+}
+
 // A transaction writes through to the engine, which the store has already.
 Bytes StateMachine::apply(const Bytes& command, storage::Transaction& /*txn*/) {
   return Bytes::adopt(execute(command.view(), store_));

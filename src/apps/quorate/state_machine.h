@@ -35,12 +35,17 @@ class Store {
   // Removes `key`. A key that does not exist is no error.
   void erase(std::string_view key);
 
+  // Within execute(): the index of the log entry that holds the command. It is equal at all nodes and never
+  // falls, but the commands of one entry share it. A keyspace that is restored from a backup counts anew.
+  [[nodiscard]] std::uint64_t log_index() const { return log_index_; }
+
  private:
   friend class StateMachine;
   friend class embedding::Quota;
   Store() = default;
 
   storage::Engine* engine_ = nullptr;
+  std::uint64_t log_index_ = 0;
   models::SetHash hash_;  // of all keys and values
   // Hears of each change: the old value, and the bytes of the new row.
   std::function<void(std::string_view key, std::optional<std::string> old, std::size_t bytes)> watch_;
@@ -68,6 +73,10 @@ class StateMachine : public models::Model {
   // Rebuilds what you cache in memory from the store. A node calls it before any other function, and again
   // when a copy from another node has replaced the store, or a quota has taken a command back.
   virtual void load(const Store& /*store*/) {}
+
+  // The node calls this, and it leads to execute(). A class that overrides it must call it.
+  std::optional<Bytes> begin_at(const models::Place& place, const Bytes& command, storage::Transaction& txn,
+                                models::Pace& pace) override;
 
  private:
   friend class embedding::Quota;

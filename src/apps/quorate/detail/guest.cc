@@ -75,6 +75,7 @@ Bytes Guest::set_quota(const Bytes& command) {
 
 std::optional<Bytes> Guest::begin_at(const models::Place& place, const Bytes& command,
                                      storage::Transaction& txn, models::Pace& pace) {
+  if (quota_) quota_->set_log_index(place.index);
   if (loading_ || quota_ || !is(Errand::own, command)) return begin(command, txn, pace);
   command_ = command.slice(1);
   return well(own_->begin_at(place, command_, txn, pace));

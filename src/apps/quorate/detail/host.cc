@@ -26,6 +26,14 @@ std::unexpected<Error> invalid(std::string message) {
   return std::unexpected(Error{Error::Code::invalid, std::move(message)});
 }
 
+void call_program(const char* what, const std::function<void()>& callback) {
+  try {
+    callback();
+  } catch (...) {
+    spdlog::error("{} threw an exception: {}", what, exception_text());
+  }
+}
+
 std::optional<Error> too_large(const std::string& command) {
   if (command.size() <= Node::max_command_bytes) return std::nullopt;
   return invalid(fmt::format("the command has {} bytes; the limit is {}", command.size(),
@@ -55,10 +63,9 @@ void Host::stop() {
 
 bool Host::is_own_thread() const { return turned_here == this || (node_ && node_->is_side_thread()); }
 
-std::optional<Error> Host::refuses() const {
-  if (is_own_thread()) return invalid("a state machine must not call its own node").error();
-  if (!node_) return Error{Error::Code::stopped, "the node has stopped: " + reason_};
-  return std::nullopt;
+bool Host::may_block() {
+  const std::lock_guard lock(mutex_);
+  return !is_own_thread();
 }
 
 void Host::run(std::move_only_function<void()> before_its_end) {

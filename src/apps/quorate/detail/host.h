@@ -18,22 +18,37 @@ namespace quorate::embedding {
 [[nodiscard]] std::unexpected<Error> invalid(std::string message);
 [[nodiscard]] std::optional<Error> too_large(const std::string& command);
 
-// A promise that is always kept: a node that stops drops its queue, and those requests end as `stopped`.
+// Runs a callback of the program. An exception is logged, since it must not unwind through the node.
+void call_program(const char* what, const std::function<void()>& callback);
+
+// Delivers the result of a request exactly once. A node that stops drops its queue, and those requests end as
+// `stopped`.
 template <class T>
 class Reply {
  public:
-  Reply() = default;
-  Reply(Reply&&) noexcept = default;
-  ~Reply() {
-    if (promise_) fail(replica::Failure::stopping);
+  Reply() = default;  // future() must be called next
+  explicit Reply(Completion<T> done) : done_(std::move(done)) {}
+  Reply(Reply&& other) noexcept : done_(std::exchange(other.done_, nullptr)) {}
+  ~Reply() { fail(replica::Failure::stopping); }
+
+  [[nodiscard]] std::future<Result<T>> future() {
+    std::promise<Result<T>> promise;
+    auto future = promise.get_future();
+    done_ = [promise = std::move(promise)](Result<T> result) mutable {
+      promise.set_value(std::move(result));
+    };
+    return future;
+  }
+  void set(Result<T> result) {
+    if (auto done = std::exchange(done_, nullptr))
+      call_program("a completion", [&] { done(std::move(result)); });
+  }
+  void fail(replica::Failure failure) {
+    if (done_) set(std::unexpected(error_of(failure)));
   }
 
-  [[nodiscard]] std::future<Result<T>> future() { return promise_->get_future(); }
-  void set(Result<T> result) { std::exchange(promise_, nullptr)->set_value(std::move(result)); }
-  void fail(replica::Failure failure) { set(std::unexpected(error_of(failure))); }
-
  private:
-  std::unique_ptr<std::promise<Result<T>>> promise_ = std::make_unique<std::promise<Result<T>>>();
+  Completion<T> done_;
 };
 
 class Host {
@@ -52,18 +67,30 @@ class Host {
   std::future<Result<T>> submit(Work work) {
     Reply<T> reply;
     auto future = reply.future();
-    const std::lock_guard lock(mutex_);
-    if (const auto refusal = refuses()) {
-      reply.set(std::unexpected(*refusal));
+    if (may_block()) {
+      post(std::move(work), std::move(reply));
     } else {
-      node_->post([work = std::move(work), reply = std::move(reply)]() mutable { work(std::move(reply)); });
+      reply.set(invalid("a state machine must not call its own node"));
     }
     return future;
   }
 
+  // The same for a caller that does not wait for the result, and so may be on the node's thread.
+  template <class T, class Work>
+  void post(Work work, Reply<T> reply) {
+    std::unique_lock lock(mutex_);
+    if (node_) {
+      return node_->post(
+          [work = std::move(work), reply = std::move(reply)]() mutable { work(std::move(reply)); });
+    }
+    Error stopped{Error::Code::stopped, "the node has stopped: " + reason_};
+    lock.unlock();  // the completion may make another call
+    reply.set(std::unexpected(std::move(stopped)));
+  }
+
  private:
-  [[nodiscard]] bool is_own_thread() const;            // with the lock
-  [[nodiscard]] std::optional<Error> refuses() const;  // likewise
+  [[nodiscard]] bool may_block();
+  [[nodiscard]] bool is_own_thread() const;  // the caller holds the lock
   void run(std::move_only_function<void()> before_its_end);
 
   std::optional<boost::asio::io_context> context_{std::in_place, 1};

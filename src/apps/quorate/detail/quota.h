@@ -21,6 +21,7 @@ class Quota {
 
   void open(const storage::Engine& state);  // behind the machine
   [[nodiscard]] Result<std::string> execute(std::string_view command);
+  void set_log_index(Index index) { machine_->store_.log_index_ = index.value; }
   void set(std::uint64_t quota) { usage_.quota = quota; }
   void settle(storage::Transaction& txn);
   [[nodiscard]] const Usage& usage() const { return usage_; }
