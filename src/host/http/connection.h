@@ -42,8 +42,11 @@ struct Hub {
   bool plain_too = false;    // beside TLS
   Gate* gate = nullptr;      // null: requests go straight to their handlers
   Strikes strikes;
-  Handler* guest = nullptr;     // it has one path, and all below that
-  std::string_view guest_path;  // a literal
+  struct Guest {  // a handler of some paths, beside whatever the port speaks
+    std::function<bool(std::string_view path)> claims;
+    Handler* handler;
+  };
+  std::vector<Guest> guests;
 
   [[nodiscard]] Handler& handler_of(const Exchange& exchange) const;
   [[nodiscard]] bool asks_guest(std::string_view first_bytes) const;  // of a connection
