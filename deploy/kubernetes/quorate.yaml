@@ -3,7 +3,7 @@
 # Before you apply this over the manifest of release 0.2, read docs/guide/kubernetes.md.
 #
 # tools/manifests writes this from deploy/helm/quorate, which has TLS, users, backups and more.
-# Digest: d213a6f509970cf18da0afe5a91ced15
+# Digest: 3ba374fbfca341806c7a05de39548bf8
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

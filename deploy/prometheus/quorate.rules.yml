@@ -84,3 +84,11 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of the file descriptors it may have"
           runbook_url: "{{ $externalLabels.manual }}docs/guide/alerts.md#descriptors-are-scarce"
+
+      - alert: QuorateCertificateExpires
+        expr: (quorate_certificate_expiry_timestamp_seconds > 0) - time() < 14 * 86400
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: the certificate for {{ $labels.shown_to }} has less than 14 days left"
+          runbook_url: "{{ $externalLabels.manual }}docs/guide/alerts.md#a-certificate-expires"

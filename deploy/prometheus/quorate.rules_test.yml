@@ -109,3 +109,18 @@ tests:
             exp_annotations:
               summary: 'bad uses 90% of the file descriptors it may have'
               runbook_url: 'docs/guide/alerts.md#descriptors-are-scarce'
+
+  # The clock of a test begins at 0. One certificate has 10 days, one has 30, and the last node has no TLS.
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_certificate_expiry_timestamp_seconds{instance="a", shown_to="peers"}', values: '864000x60'}
+      - {series: 'quorate_certificate_expiry_timestamp_seconds{instance="a", shown_to="clients"}', values: '2592000x60'}
+      - {series: 'quorate_certificate_expiry_timestamp_seconds{instance="b", shown_to="peers"}', values: '0x60'}
+    alert_rule_test:
+      - eval_time: 40m
+        alertname: QuorateCertificateExpires
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, shown_to: peers}
+            exp_annotations:
+              summary: 'a: the certificate for peers has less than 14 days left'
+              runbook_url: 'docs/guide/alerts.md#a-certificate-expires'

@@ -1,5 +1,19 @@
 # docs/guide/kubernetes.md tells more. What is marked "fixed" can not be changed in a running cluster.
 
+# For a parent chart that has `condition: quorate.enabled`. With false, nothing is installed.
+enabled: true
+
+# What a parent chart shares with all its dependencies. Other keys of `global` are for other charts.
+global:
+  imageRegistry: ""        # replaces the registry of `image`
+  imagePullSecrets: []     # beside those below
+  storageClass: ""         # where `className` is empty; "-": no class
+  defaultStorageClass: ""  # likewise, if storageClass is empty too
+
+# Names begin with RELEASE-quorate. The first value replaces "quorate" there, and the second all of it. Fixed.
+nameOverride: ""
+fullnameOverride: ""
+
 image: quorate:latest
 imagePullPolicy: ""
 imagePullSecrets: []
@@ -70,6 +84,15 @@ monitoring:
 service:
   type: ClusterIP
   annotations: {}
+  # NodePort and LoadBalancer are refused while a keyspace asks for no login, unless it is named here.
+  exposeWithoutLogin: []
+
+# Only the release's own pods reach the port for peers. `clients` and `metrics` list who else reaches those
+# ports, as in a NetworkPolicy's `from`. An empty list lets everybody in.
+networkPolicy:
+  enabled: false
+  clients: []
+  metrics: []
 
 # How long a pod that is scaled away may take to give its replicas away. Other stops take seconds.
 drainSeconds: 3600
@@ -89,6 +112,9 @@ podSecurityContext:
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
 podAnnotations: {}
+podLabels: {}
+# soft: pods avoid sharing a machine. hard: a pod waits until it has a machine of its own.
+podAntiAffinityPreset: soft
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""

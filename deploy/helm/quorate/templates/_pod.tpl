@@ -74,15 +74,27 @@ serviceAccountName: {{ include "quorate.name" . }}
 enableServiceLinks: false  # a Service of this name would set variables that begin with QUORATE_
 securityContext:
   {{- toYaml .Values.podSecurityContext | nindent 2 }}
-{{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+{{- $secrets := list }}
+{{- range concat ((.Values.global).imagePullSecrets | default list) (.Values.imagePullSecrets | default list) }}
+{{- $secrets = append $secrets (ternary (dict "name" .) . (kindIs "string" .)) }}
+{{- end }}
+{{- with $secrets }}
+{{ toYaml (dict "imagePullSecrets" (uniq .)) }}
+{{- end }}
+{{- range $key := list "nodeSelector" "tolerations" "priorityClassName" }}
 {{- with get $.Values $key }}
 {{ toYaml (dict $key .) }}
 {{- end }}
 {{- end }}
 {{- end -}}
 
+{{/* The labels of a pod, on one line: `own`, and podLabels. */}}
+{{- define "quorate.podLabels" -}}
+{ {{- .own }}{{ range $key, $value := .more }}, {{ quote $key }}: {{ quote $value }}{{ end -}} }
+{{- end -}}
+
 {{- define "quorate.container" -}}
-image: {{ .Values.image | quote }}
+image: {{ include "quorate.image" . | quote }}
 {{- with .Values.imagePullPolicy }}
 imagePullPolicy: {{ . }}
 {{- end }}

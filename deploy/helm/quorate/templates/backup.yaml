@@ -1,4 +1,4 @@
-{{- if .Values.backup.enabled }}
+{{- if and .Values.enabled .Values.backup.enabled }}
 {{- $name := include "quorate.name" . }}
 {{- if not .Values.backup.claim }}
 apiVersion: v1
@@ -8,8 +8,9 @@ metadata:
   annotations: {helm.sh/resource-policy: keep}
 spec:
   accessModes: [ReadWriteOnce]
-  {{- with .Values.backup.className }}
-  storageClassName: {{ . | quote }}
+  {{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (include "quorate.backupClaim" .) | dig "spec" dict }}
+  {{- with include "quorate.storageClass" (dict "own" .Values.backup.className "global" .Values.global "claim" $claim) }}
+  {{ . }}
   {{- end }}
   resources:
     requests: {storage: {{ .Values.backup.size }}}
@@ -37,7 +38,7 @@ spec:
       {{- end }}
       template:
         metadata:
-          labels: {job: {{ $name }}-{{ $task }}}
+          labels: {{ include "quorate.podLabels" (dict "own" (printf "job: %s-%s" $name $task) "more" $.Values.podLabels) }}
         spec:
           {{- include "quorate.pod" $ | nindent 10 }}
           restartPolicy: Never

@@ -1,4 +1,4 @@
-{{- if .Values.monitoring.enabled }}
+{{- if and .Values.enabled .Values.monitoring.enabled }}
 {{- $name := include "quorate.name" . }}
 {{- $job := printf "%s/%s" .Release.Namespace $name }}
 {{- $rules := (.Files.Get "files/node-alerts.yaml" | replace "THE_JOB" $job | fromYaml).groups }}

@@ -1,3 +1,4 @@
+{{- if .Values.enabled -}}
 {{- $name := include "quorate.name" . -}}
 {{- $space := .Release.Namespace -}}
 
@@ -54,4 +55,5 @@ data:
   {{- range $user := concat (list "root") (keys .Values.users.list) (keys $kept) | uniq | sortAlpha }}
   {{ $user | quote }}: {{ get $kept $user | default (randAlphaNum 24 | b64enc) | quote }}
   {{- end }}
+{{- end }}
 {{- end }}

@@ -1,3 +1,4 @@
+{{- if .Values.enabled -}}
 {{- $name := include "quorate.name" . -}}
 apiVersion: v1
 kind: Service
@@ -41,3 +42,4 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels: {app: {{ $name }}}
+{{- end }}

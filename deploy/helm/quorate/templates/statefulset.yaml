@@ -1,3 +1,4 @@
+{{- if .Values.enabled -}}
 {{- $name := include "quorate.name" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -11,7 +12,7 @@ spec:
     matchLabels: {app: {{ $name }}}
   template:
     metadata:
-      labels: {app: {{ $name }}}
+      labels: {{ include "quorate.podLabels" (dict "own" (printf "app: %s" $name) "more" .Values.podLabels) }}
       {{- with .Values.podAnnotations }}
       annotations:
         {{- toYaml . | nindent 8 }}
@@ -21,12 +22,19 @@ spec:
       terminationGracePeriodSeconds: {{ int .Values.drainSeconds }}
       affinity:
         podAntiAffinity:
+          {{- if eq .Values.podAntiAffinityPreset "hard" }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app: {{ $name }}}
+          {{- else }}
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: {app: {{ $name }}}
+          {{- end }}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: {{ .Values.zones.label }}
@@ -71,8 +79,11 @@ spec:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with .Values.storage.className }}
-        storageClassName: {{ . | quote }}
+        {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+        {{- $claim := dig "spec" "volumeClaimTemplates" (list dict) $running | first | dig "spec" dict }}
+        {{- with include "quorate.storageClass" (dict "own" .Values.storage.className "global" .Values.global "claim" $claim) }}
+        {{ . }}
         {{- end }}
         resources:
           requests: {storage: {{ .Values.storage.size }}}
+{{- end }}
