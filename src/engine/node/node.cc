@@ -68,7 +68,9 @@ std::expected<void, std::string> Node::start() {
   found_ = {};
   roster_.link();
   for (auto& [id, keyspace] : apart_) keyspace->start();
-  for (auto& [id, group] : groups_) group->start();
+  for (auto& [id, group] : groups_) {
+    if (!to_close_.contains(id)) group->start();
+  }
   space_.watch(false);
   tend_later();
   return {};
@@ -250,10 +252,20 @@ void Node::receive(NodeId from, KeyspaceId group, const Bytes& frame) {
     return;
   }
   weigh(frame.size());
+  if (space_.exhausted() && too_full_for(group)) return;
   if (const auto found = groups_.find(group); found != groups_.end())
     return found->second->receive(from, frame);
   if (const auto found = keyspaces_.find(group); found != keyspaces_.end())
     found->second->receive(from, frame);
+}
+
+// Members that may lie do not stop writing because one of them says that its disk is full. That member drops
+// their frames instead, so that it falls behind rather than ends when its log can not be written.
+bool Node::too_full_for(KeyspaceId id) const {
+  if (const auto found = stateful_.find(id); found != stateful_.end())
+    return found->second->members() == nullptr;
+  const Keyspace* keyspace = find(id);
+  return keyspace != nullptr && keyspace->byzantine();
 }
 
 void Node::timer(KeyspaceId group, TimerId id) {
@@ -271,10 +283,11 @@ void Node::disconnected(NodeId peer) {
 }
 
 bool Node::turn() {
+  if (!to_close_.empty()) close_failed();
   Lane& home = lanes_.home();
   bool more = home.turn();
   for (auto& [id, group] : groups_) more |= group->turn();
-  return space_.watch_as_the_log_grows() || more || home.stirred();
+  return space_.watch_as_the_log_grows() || more || home.stirred() || !to_close_.empty();
 }
 
 void Node::close() {
@@ -325,8 +338,34 @@ void Node::halt(const std::string& reason) {
 void Node::fail(Keyspace& keyspace, const std::string& reason) {
   if (lanes_.home().foreign())
     return at_home(keyspace.id(), [this, reason](Keyspace& its) { fail(its, reason); });
-  if (seating_ == nullptr || !seating_->failed(keyspace)) return halt(reason);
+  if (seating_ == nullptr || !seating_->failed(keyspace)) return stop_alone(keyspace.id(), reason);
   tap_->say(Tap::Level::critical, "a replica stops, and this node goes on without it: " + reason);
+}
+
+// The group may still be under construction, and the pool may not exist yet. So the next turn decides.
+void Node::fail(Stateful& group, const std::string& reason) { to_close_.try_emplace(group.id(), reason); }
+
+void Node::stop_alone(KeyspaceId id, const std::string& reason) {
+  if (failed_.contains(id)) return;
+  if (!on_keyspace_failed_ || !on_keyspace_failed_(id, reason)) return halt(reason);
+  lanes_.gather();
+  failed_.insert(id);
+  to_close_.try_emplace(id, reason);
+  if (const auto companion = stateful_.find(companion_of(id)); companion != stateful_.end())
+    companion->second->fail(reason);
+  tap_->say(Tap::Level::critical,
+            "a keyspace stops until this node is restarted, and the others go on: " + reason);
+}
+
+// No group is closed from within one of its own calls.
+void Node::close_failed() {
+  for (const auto& [id, reason] : std::exchange(to_close_, {})) {
+    if (Group* its = group(id)) its->close();
+    const auto stateful = stateful_.find(id);
+    if (stateful == stateful_.end()) continue;
+    Keyspace* members = stateful->second->members();
+    members != nullptr ? fail(*members, reason) : stop_alone(id, reason);
+  }
 }
 
 void Node::changed(Keyspace& keyspace) {

@@ -61,6 +61,12 @@ class Node {
   void on_removed(std::move_only_function<void()> call) { on_removed_ = std::move(call); }
   [[nodiscard]] bool removed() const { return removed_; }
 
+  // Called when a keyspace of the configuration fails and no pool replaces its replica. If it returns true,
+  // only that keyspace stops, and its data stays as it is until the next start. Otherwise the node halts.
+  using KeyspaceFailed = std::function<bool(KeyspaceId keyspace, const std::string& reason)>;
+  void on_keyspace_failed(KeyspaceFailed call) { on_keyspace_failed_ = std::move(call); }
+  [[nodiscard]] bool has_failed(KeyspaceId keyspace) const { return failed_.contains(keyspace); }
+
   [[nodiscard]] storage::Wal::Stats log_stats() const { return io_->log_stats(); }
   [[nodiscard]] std::uint64_t bytes_on_disk() const { return space_.bytes_on_disk(); }
   // The disk is nearly full. What is left is for the log, which prepares its files ahead, and for flushing
@@ -113,7 +119,8 @@ class Node {
     return seating_ != nullptr ? seating_->node_of(member) : member;
   }
   void changed(Keyspace& keyspace);                          // as Seating has it
-  void fail(Keyspace& keyspace, const std::string& reason);  // in a pool it stops alone; else the node halts
+  void fail(Keyspace& keyspace, const std::string& reason);  // see on_keyspace_failed()
+  void fail(Stateful& group, const std::string& reason);
   [[nodiscard]] Io& io() { return *io_; }
   [[nodiscard]] Tap& tap() { return *tap_; }
   // As the caller's lane has them.
@@ -141,6 +148,9 @@ class Node {
   [[nodiscard]] Keyspace& make(KeyspaceConfig config, Found::State state, Recovered log);
   [[nodiscard]] Group* group(KeyspaceId id) const;
   void at_home(KeyspaceId id, std::move_only_function<void(Keyspace&)> call);  // unless it is gone by then
+  void stop_alone(KeyspaceId id, const std::string& reason);
+  void close_failed();
+  [[nodiscard]] bool too_full_for(KeyspaceId id) const;
   void tend_later();
   void tend();
   void left(KeyspaceId keyspace, const std::string& how_known);
@@ -167,6 +177,9 @@ class Node {
   std::optional<std::string> halted_;
   bool removed_ = false;
   std::move_only_function<void()> on_removed_;
+  KeyspaceFailed on_keyspace_failed_;
+  std::set<KeyspaceId> failed_;                 // keyspaces that have stopped alone
+  std::map<KeyspaceId, std::string> to_close_;  // groups that have failed in this turn, and why
 };
 
 }  // namespace quorate::node

@@ -66,6 +66,7 @@ void Space::watch(bool flush_had_time) {
   lanes_->gather();
   free_bytes_ = space->free;
   const std::uint64_t reserve = std::min(config_->reserve_bytes, space->total / 8);
+  exhausted_ = space->free < reserve / 2;
   std::uint64_t wanted = reserve;
   for (const auto& [id, keyspace] : *keyspaces_) wanted += keyspace->bytes_unflushed();
   for (const auto& [id, group] : *stateful_) wanted += group->state().bytes_unflushed();

@@ -30,6 +30,7 @@ class Space {
   void bound_log();
 
   [[nodiscard]] bool low() const { return low_; }
+  [[nodiscard]] bool exhausted() const { return exhausted_; }  // half of the reserve is gone
   [[nodiscard]] std::uint64_t free_bytes() const { return free_bytes_; }
   [[nodiscard]] std::uint64_t bytes_on_disk() const;
 
@@ -48,6 +49,7 @@ class Space {
   std::uint64_t wanted_ = UINT64_MAX;      // free, at the last look
   std::atomic<std::uint64_t> unseen_ = 0;  // bytes that the log was given since the last look
   std::uint64_t free_bytes_ = UINT64_MAX;
+  bool exhausted_ = false;
 };
 
 }  // namespace quorate::node

@@ -82,7 +82,7 @@ void Stateful::replay() {
   for (const Entry& entry : std::exchange(opened_.log.log, {})) {
     if (entry.index <= written) continue;
     const auto rows = codec::decode<std::vector<LoggedRow>>(entry.payload);
-    if (!rows) return node_->halt("keyspace '" + config().name + "': an entry of its log can not be read");
+    if (!rows) return fail("keyspace '" + config().name + "': an entry of its log can not be read");
     storage::Batch batch;
     for (const LoggedRow& row : *rows)
       batch.changes().push_back({row.table, row.erase, row.key.str(), row.value.str()});
@@ -127,6 +127,10 @@ Ticket Stateful::record(const RecordKey& key, Bytes value) {
   return persist(PutRecord{key, std::move(value)});
 }
 
+void Stateful::fail(const std::string& reason) {
+  if (!std::exchange(failed_, true)) node_->fail(*this, reason);
+}
+
 Ticket Stateful::mended() {
   forgot_ = false;
   storage::Batch batch;
@@ -137,7 +141,7 @@ Ticket Stateful::mended() {
 
 // A full disk is waited for: until the state is flushed the log is not cut, and that is all that is lost.
 void Stateful::checkpoint() {
-  if (flushing_ || last_ == cut_ || node_->free_bytes() < state().bytes_unflushed()) return;
+  if (failed_ || flushing_ || last_ == cut_ || node_->free_bytes() < state().bytes_unflushed()) return;
   flushing_ = true;
   unflushed_bytes_ = 0;
   auto ended = [this, upto = last_, alive = std::weak_ptr(alive_)](const storage::IoResult<void>& flushed) {
@@ -147,8 +151,7 @@ void Stateful::checkpoint() {
       cut_ = upto;
       persist(SnapshotTaken{{upto, {}, {}, {}}});
     } else if (flushed.error().kind != storage::IoErrorKind::full) {
-      node_->halt("the state of keyspace '" + config().name +
-                  "' could not be written: " + flushed.error().what);
+      fail("the state of keyspace '" + config().name + "' could not be written: " + flushed.error().what);
     }
   };
   node_->io().flush(id_, last_, *opened_.state, std::move(ended));

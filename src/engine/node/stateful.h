@@ -50,6 +50,10 @@ class Stateful : public Group {
 
   void send(NodeId member, Bytes frame);  // to the same keyspace there; receive() names the node that sent
 
+  // The group can not go on. The node closes it in its next turn, and never flushes its state again.
+  // Node::on_keyspace_failed() tells whether the other keyspaces go on.
+  void fail(const std::string& reason);
+
   // For a pool. It asks the companion of the leader again and again, until it may remove that member.
   [[nodiscard]] virtual bool lets_go(NodeId /*member*/) { return true; }
   [[nodiscard]] virtual std::uint64_t requests() const { return 0; }  // since it was opened
@@ -79,6 +83,7 @@ class Stateful : public Group {
   bool forgot_ = false;
   bool flushing_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>();  // a flush may end behind this group
+  bool failed_ = false;
 };
 
 using Statefuls = std::map<KeyspaceId, Stateful*>;

@@ -112,6 +112,7 @@ std::expected<void, std::string> Node::run() {
 void Node::flush_states() {
   await_flushes();
   for (const auto& [id, keyspace] : all_keyspaces()) {
+    if (has_failed(id)) continue;        // its state is not to be trusted
     if (!keyspace->settled()) continue;  // in the midst of a command, which the log has
     // Thousands of small flushes take longer than to replay the log.
     if (keyspace->seated() && keyspace->engine().bytes_unflushed() < (1U << 20U)) continue;

@@ -114,7 +114,7 @@ chain::Settings Participant::settings() const {
 // From the last block that was executed. The later ones are rows, since there may be many.
 void Participant::begin_to_follow() {
   if (auto opened = executor_.open(); !opened)
-    return node().halt("keyspace '" + config().name + "': " + opened.error());
+    return fail("keyspace '" + config().name + "': " + opened.error());
   Recovered recovered{records(), {}, {}};
   auto cursor = state().cursor(own_table);
   for (cursor->seek(chain::block_prefix); cursor->valid() && cursor->key().starts_with(chain::block_prefix);
@@ -138,7 +138,7 @@ void Participant::drive(Call call) {
   call(env);
   if (const auto broken = follower_->check_invariants()) {
     close();
-    return node().halt("keyspace '" + config().name + "': " + *broken);
+    return fail("keyspace '" + config().name + "': " + *broken);
   }
   for (Effect& effect : out_.take()) {
     if (!gate_.holds(effect)) carry_out(effect);
