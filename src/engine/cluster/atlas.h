@@ -83,9 +83,11 @@ struct Spec {  // what an operator asks for
   std::uint32_t replicas = 0;
   std::string settings{};     // the host's own
   bool needs_states = false;  // at all replicas: none is a witness
+  // Settings that an operator has changed since, by key. They override `settings` and each node's file.
+  std::map<std::string, std::string> changes{};
   friend bool operator==(const Spec&, const Spec&) = default;
 };
-BOOST_DESCRIBE_STRUCT(Spec, (), (name, model, protocol, port, replicas, settings, needs_states))
+BOOST_DESCRIBE_STRUCT(Spec, (), (name, model, protocol, port, replicas, settings, needs_states, changes))
 
 struct KeyspaceRow {
   Serial serial = 0;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -28,6 +29,8 @@ struct Amend {
   std::string protocol{};  // empty: as it is
   std::optional<bool> gateways{};
   std::optional<std::uint64_t> bytes{};
+  // Edits of Spec::changes. A key without a value is erased. Every node must have `live_settings_ability`.
+  std::map<std::string, std::optional<std::string>> changes{};
 };
 struct SetDuty {
   NodeId node{};
@@ -91,7 +94,7 @@ struct Answer {
 
 BOOST_DESCRIBE_STRUCT(Create, (), (spec, avoid, bytes))
 BOOST_DESCRIBE_STRUCT(Drop, (), (serial))
-BOOST_DESCRIBE_STRUCT(Amend, (), (serial, replicas, pinned, protocol, gateways, bytes))
+BOOST_DESCRIBE_STRUCT(Amend, (), (serial, replicas, pinned, protocol, gateways, bytes, changes))
 BOOST_DESCRIBE_STRUCT(SetDuty, (), (node, duty))
 BOOST_DESCRIBE_STRUCT(SetToken, (), (token, renew))
 BOOST_DESCRIBE_STRUCT(Found, (), (charter))

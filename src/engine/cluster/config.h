@@ -4,11 +4,15 @@
 #include <expected>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "cluster/atlas.h"
 #include "cluster/commands.h"
+#include "cluster/messages.h"
+#include "cluster/placement.h"
+#include "cluster/traits.h"
 #include "core/descriptor.h"
 #include "core/dissemination.h"
 #include "node/config.h"
@@ -28,8 +32,11 @@ struct Config {
   Descriptor directory;          // its protocol, the same at all nodes
   storage::RocksConfig storage;  // of the directory
   dissemination::Factory pulse;
-  Duration rebuild_after = 5min;  // that a node has been dead; 0: never
-  Duration sleep_after = 2s;      // that nothing has happened in a keyspace
+  Duration rebuild_after = 5min;   // that a node has been dead; 0: never
+  Duration sleep_after = 2s;       // that nothing has happened in a keyspace
+  std::optional<Traits> traits{};  // of this node; none: it tells none
+  LeaderPin leader_pin{};
+  std::function<std::set<NodeId>()> full_nodes{};  // whose disks are nearly full
 };
 
 // No call comes from within a keyspace.
@@ -45,6 +52,7 @@ class Listener {
   virtual void closing(node::Keyspace& /*keyspace*/, std::function<void()> done) { done(); }
   virtual void told(NodeId /*from*/, const Bytes& /*message*/) {}  // see Pool::tell
   virtual void link_lost(NodeId /*node*/) {}
+  [[nodiscard]] virtual std::vector<Unapplied> unapplied() const { return {}; }  // for a survey
 };
 
 }  // namespace quorate::cluster

@@ -1,6 +1,9 @@
 #include "cluster/directory.h"
 
+#include <algorithm>
+
 #include "cluster/rules.h"
+#include "cluster/traits.h"
 #include "core/codec.h"
 #include "crypto/sha256.h"
 
@@ -68,6 +71,15 @@ void Directory::remember(std::uint64_t request, const Answer& answer, storage::T
   txn.put(answers_table, std::to_string(place % answers_kept),
           codec::encode(Remembered{place, request, answer}));
   if (asked_.size() > answers_kept) answers_.erase(asked_.extract(asked_.begin()).mapped());
+}
+
+std::vector<std::string> Directory::abilities() const { return {live_settings_ability}; }
+
+std::vector<std::string> Directory::relies_on() const {
+  std::vector<std::string> used;
+  const auto has_changes = [](const auto& each) { return !each.second.spec.changes.empty(); };
+  if (std::ranges::any_of(atlas_.keyspaces(), has_changes)) used.emplace_back(live_settings_ability);
+  return used;
 }
 
 // The head counts every change and every seat.

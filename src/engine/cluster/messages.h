@@ -78,12 +78,18 @@ struct Led {  // a keyspace, as its leader sees it
   Index applied{};
   bool asleep = false;
 };
+struct Unapplied {  // a keyspace that a node does not serve with the settings of its row
+  Serial serial = 0;
+  std::string failure{};  // empty: the node is still changing over
+};
 struct Load {
   std::uint64_t id = 0;
   std::uint64_t requests_a_second = 0;
   std::uint64_t awake = 0;  // replicas
   std::vector<Led> led{};
   std::vector<Serial> stopped{};  // replicas that have failed
+  Version version = 0;            // of the node's atlas; release 0.3 tells none
+  std::vector<Unapplied> unapplied{};
 };
 
 // router.h
@@ -123,7 +129,8 @@ BOOST_DESCRIBE_STRUCT(Lull, (), (from, to, epoch, applied))
 BOOST_DESCRIBE_STRUCT(Lulled, (), (from, to, asleep))
 BOOST_DESCRIBE_STRUCT(Inquire, (), (id))
 BOOST_DESCRIBE_STRUCT(Led, (), (serial, generation, epoch, applied, asleep))
-BOOST_DESCRIBE_STRUCT(Load, (), (id, requests_a_second, awake, led, stopped))
+BOOST_DESCRIBE_STRUCT(Unapplied, (), (serial, failure))
+BOOST_DESCRIBE_STRUCT(Load, (), (id, requests_a_second, awake, led, stopped, version, unapplied))
 BOOST_DESCRIBE_STRUCT(Asked, (), (id, keyspace, kind, request))
 BOOST_DESCRIBE_STRUCT(Told, (), (id, failure, result))
 BOOST_DESCRIBE_STRUCT(Envelope, (), (pool, version, body))

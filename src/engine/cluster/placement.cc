@@ -30,6 +30,8 @@ struct Host {
   int leads = 0;           // shards
   int incoming = 0;
   bool witness = false;  // it gets a seat only for the sake of its zone, or where no other node is free
+  bool full = false;
+  std::string_view region{};
 };
 using Scale = std::int64_t Host::*;
 
@@ -52,9 +54,21 @@ int crowd(const Hosts& hosts, const Host& of) {
   return static_cast<int>(std::ranges::count(hosts, of.zone, &Host::zone));
 }
 
-Host* worst_of(const Hosts& hosts, Scale scale) {
+bool matches_pin(const Host& host, std::string_view pin) {
+  return !pin.empty() && !host.witness && (host.row->machine.name == pin || host.region == pin);
+}
+
+std::ptrdiff_t matching_pin(const Hosts& hosts, std::string_view pin) {
+  return std::ranges::count_if(hosts, [pin](const Host* host) { return matches_pin(*host, pin); });
+}
+
+// The only host at which the pinned leader can be is given up last.
+Host* worst_of(const Hosts& hosts, Scale scale, std::string_view pin) {
+  const bool one_can_lead = matching_pin(hosts, pin) == 1;
   return *std::ranges::max_element(hosts, {}, [&](const Host* host) {
-    return std::tuple(host->dead, crowd(hosts, *host), host->witness, host->*scale, host->row->number);
+    const bool needed = one_can_lead && matches_pin(*host, pin);
+    return std::tuple(host->dead, !needed, crowd(hosts, *host), host->witness, host->*scale,
+                      host->row->number);
   });
 }
 
@@ -69,8 +83,12 @@ bool suits(const KeyspaceRow& row, const Host& host, const Hosts& beside) {
 
 class Placement {
  public:
-  Placement(const Atlas& atlas, const Health& health)
-      : atlas_(&atlas), active_(atlas.count(Duty::active)), usual_bytes_(usual_bytes(atlas)) {
+  // `health` must outlive it.
+  Placement(const Atlas& atlas, const Health& health, LeaderPin pin = {})
+      : atlas_(&atlas),
+        pin_(std::move(pin)),
+        active_(atlas.count(Duty::active)),
+        usual_bytes_(usual_bytes(atlas)) {
     std::map<std::string_view, std::size_t> zones;
     for (const auto& [id, row] : atlas.nodes()) {
       if (row.duty == Duty::removed) continue;
@@ -79,7 +97,10 @@ class Placement {
                     .unsure = health.unsure.contains(id),
                     .dead = health.dead.contains(id),
                     .stays = row.duty == Duty::active && !health.lost.contains(id),
-                    .witness = is_witness(&row)};
+                    .witness = is_witness(&row),
+                    .full = health.full.contains(id)};
+      if (const auto region = health.regions.find(id); region != health.regions.end())
+        hosts_[id].region = region->second;
     }
     zones_ = zones.size();
     for (const auto& [serial, row] : atlas.keyspaces()) count(row);
@@ -87,7 +108,7 @@ class Placement {
       if (row.seats.size() <= wanted(row)) continue;
       Hosts kept = staying(row);
       while (kept.size() > wanted(row)) {
-        Host* worst = outgoing_[serial].emplace_back(worst_of(kept, scale_of(row)));
+        Host* worst = outgoing_[serial].emplace_back(worst_of(kept, scale_of(row), pin_of(row)));
         std::erase(kept, worst);
         worst->*scale_of(row) -= weight(row);
       }
@@ -123,6 +144,8 @@ class Placement {
   }
 
  private:
+  [[nodiscard]] std::string pin_of(const KeyspaceRow& row) const { return pin_ ? pin_(row.spec) : ""; }
+
   Host* host_of(const Seat& seat) {
     const auto found = hosts_.find(atlas_->node_of(seat.id));
     return found == hosts_.end() ? nullptr : &found->second;
@@ -181,9 +204,11 @@ class Placement {
   template <class Fit>
   Host* best(Fit fit, const KeyspaceRow& row, const Hosts& beside) {
     const Scale scale = scale_of(row);
+    std::string pin = pin_of(row);
+    if (matching_pin(beside, pin) != 0) pin.clear();
     const auto rank = [&](const Host& host) {
-      return std::tuple(host.unsure, crowd(beside, host), host.witness, host.*scale, host.seats,
-                        host.row->number);
+      return std::tuple(host.unsure, host.full, !matches_pin(host, pin), crowd(beside, host), host.witness,
+                        host.*scale, host.seats, host.row->number);
     };
     Host* found = nullptr;
     for (auto& [id, host] : hosts_) {
@@ -248,7 +273,8 @@ class Placement {
     Host* spare = kept.size() < wanted(row)
                       ? best([&](const Host& host) { return is_free(row, host); }, row, kept)
                       : nullptr;
-    const bool may_add = spare != nullptr && !spare->unsure && spare->incoming < most_incoming;
+    const bool may_add =
+        spare != nullptr && !spare->unsure && !spare->full && spare->incoming < most_incoming;
     // A seat can not retire while the others lack a quorum without it. A new one may give them that.
     if (row.moving()) return may_add ? std::optional(add(row, *spare)) : std::nullopt;
     if (const Host* extra = extra_witness(row)) return retire(row, *extra);
@@ -269,12 +295,15 @@ class Placement {
     Hosts kept = staying(row);
     const bool settled = kept.size() == wanted(row) && kept.size() == row.count(Stage::voting);
     if (!settled || std::ranges::any_of(kept, &Host::unsure)) return std::nullopt;
+    const std::string pin = pin_of(row);
+    if (Host* leader = missing_leader(row, kept, pin))
+      return leader->incoming < most_incoming_for_balance ? std::optional(add(row, *leader)) : std::nullopt;
     const Scale scale = scale_of(row);
     const std::int64_t its = weight(row);
     for (Host* target : lightest_of_each_zone(row, kept)) {
       kept.push_back(target);
       target->*scale += its;
-      Host* worst = worst_of(kept, scale);
+      Host* worst = worst_of(kept, scale, pin);
       const bool spreads = crowd(kept, *worst) > crowd(kept, *target);
       const bool fills = worst->witness && !target->witness;
       target->*scale -= its;
@@ -290,6 +319,16 @@ class Placement {
     return std::nullopt;
   }
 
+  // A node that matches the pin and can take a seat, if no replica is at such a node yet.
+  Host* missing_leader(const KeyspaceRow& row, const Hosts& kept, const std::string& pin) {
+    if (pin.empty() || matching_pin(kept, pin) != 0) return nullptr;
+    return best(
+        [&](const Host& host) {
+          return matches_pin(host, pin) && !host.unsure && !host.full && is_free(row, host);
+        },
+        row, kept);
+  }
+
   // A dead gateway counts in no quorum, so it stays until its node is lost. A pinned keyspace has none.
   std::optional<Move> seat_gateways(const KeyspaceRow& row) {
     const bool are_wanted = row.gateways && !row.pinned;
@@ -301,7 +340,7 @@ class Placement {
     }
     if (!are_wanted || gateways >= most_gateways || row.moving() || !has_quorum(row)) return std::nullopt;
     for (const auto& [id, host] : hosts_) {
-      if (host.stays && !host.unsure && !host.witness && atlas_->seat_at(row, id) == nullptr)
+      if (host.stays && !host.unsure && !host.full && !host.witness && atlas_->seat_at(row, id) == nullptr)
         return Move{.serial = row.serial, .as_of = row.version, .add_at = id, .gateway = true};
     }
     return std::nullopt;
@@ -332,7 +371,8 @@ class Placement {
       Host*& so_far = lightest[host.zone];
       const bool lighter = so_far == nullptr ||
                            std::pair(host.witness, host.*scale) < std::pair(so_far->witness, so_far->*scale);
-      if (host.stays && !host.unsure && lighter && is_free(row, host) && suits(row, host, beside))
+      if (host.stays && !host.unsure && !host.full && lighter && is_free(row, host) &&
+          suits(row, host, beside))
         so_far = &host;
     }
     std::erase(lightest, nullptr);
@@ -341,6 +381,7 @@ class Placement {
   }
 
   const Atlas* atlas_;
+  LeaderPin pin_;
   std::size_t active_;
   std::int64_t usual_bytes_;
   std::size_t zones_ = 0;
@@ -355,6 +396,26 @@ std::vector<NodeId> place(const Atlas& atlas, std::size_t replicas, const std::s
   return Placement(atlas, {.unsure = avoid}).first(replicas, row);
 }
 
-std::vector<Move> plan(const Atlas& atlas, const Health& health) { return Placement(atlas, health).moves(); }
+// Without a pin the directory chooses among all good nodes. It sees keyspaces that are created at the same
+// time, and this node may not.
+std::set<NodeId> nodes_to_avoid(const Atlas& atlas, const Health& health, const Spec& spec,
+                                const LeaderPin& pin) {
+  if (health.full.empty() && (!pin || pin(spec).empty())) return health.unsure;
+  KeyspaceRow row{.spec = spec};
+  if (spec.replicas == 0)
+    row.spec.replicas = static_cast<std::uint32_t>(std::min<std::size_t>(3, room_for(atlas, row, 3)));
+  const std::vector<NodeId> chosen = Placement(atlas, health, pin).first(row.spec.replicas, row);
+  const bool pinned = pin && !pin(spec).empty();
+  std::set<NodeId> avoid;
+  for (const auto& [id, node] : atlas.nodes()) {
+    const bool unfit = pinned || health.unsure.contains(id) || health.full.contains(id);
+    if (unfit && atlas.has(id) && std::ranges::count(chosen, id) == 0) avoid.insert(id);
+  }
+  return avoid;
+}
+
+std::vector<Move> plan(const Atlas& atlas, const Health& health, const LeaderPin& pin) {
+  return Placement(atlas, health, pin).moves();
+}
 
 }  // namespace quorate::cluster

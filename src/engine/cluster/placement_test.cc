@@ -182,5 +182,39 @@ TEST(Placement, ANewKeyspaceAvoidsNodesThatDoNotAnswer) {
   EXPECT_EQ(place(pool.atlas, 4, {NodeId(2)}).back(), NodeId(2));
 }
 
+TEST(Placement, AFullNodeGetsNoSeatUnlessThereIsNoOther) {
+  TestPool pool("aaa");
+  for (const char* name : {"a", "b", "c", "d"}) pool.create(name);
+  const NodeId full = pool.join('a');
+  const Health health{.full = {full}};
+  EXPECT_EQ(pool.settle(health), 0);
+  EXPECT_EQ(nodes_to_avoid(pool.atlas, health, {.name = "e"}, {}), std::set{full});
+  EXPECT_TRUE(nodes_to_avoid(pool.atlas, health, {.name = "e", .replicas = 4}, {}).empty());
+  EXPECT_GT(pool.settle(), 0) << "it has room again";
+}
+
+TEST(Placement, AKeyspaceKeepsOrGetsAReplicaWhereItsLeaderIsPinned) {
+  for (const std::string wanted : {"n3", "n5", "east"}) {
+    TestPool pool("aaa");
+    for (const char* name : {"a", "b", "c", "d", "e", "f"}) pool.create(name);
+    pool.join('a');
+    const NodeId last = pool.join('a');
+    const NodeId leader = wanted == "n3" ? NodeId(3) : last;
+    const Health health{.regions = {{last, "east"}}};
+    const LeaderPin pin = [&](const Spec& spec) { return spec.protocol == "p" ? wanted : ""; };
+    for (int round = 0; round < 100; ++round) {
+      for (const Move& move : plan(pool.atlas, health, pin)) pool.must(move);
+      pool.finish_moves();
+    }
+    EXPECT_TRUE(plan(pool.atlas, health, pin).empty()) << wanted;
+    const Spec late{.name = "late", .protocol = "p", .replicas = 1};
+    const auto avoid = nodes_to_avoid(pool.atlas, health, late, pin);
+    pool.must(Create{late, {avoid.begin(), avoid.end()}});
+    for (const auto& [serial, row] : pool.atlas.keyspaces())
+      EXPECT_TRUE(serial == directory_serial || pool.atlas.seat_at(row, leader) != nullptr)
+          << wanted << row.spec.name;
+  }
+}
+
 }  // namespace
 }  // namespace quorate::cluster

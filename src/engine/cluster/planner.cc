@@ -18,7 +18,7 @@ void Planner::look() {
   if (planned_ == atlas.version() && health == health_) return;
   planned_ = atlas.version();
   health_ = std::move(health);
-  for (const Move& move : plan(atlas, health_)) {
+  for (const Move& move : plan(atlas, health_, site_->config.leader_pin)) {
     const std::string what = move.leads     ? "is to be led by " + site_->name_of(atlas.node_of(move.leads))
                              : move.gateway ? "gets a gateway at " + site_->name_of(move.add_at)
                              : move.add_at

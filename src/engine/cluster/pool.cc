@@ -74,10 +74,18 @@ void Pool::refresh(Done done) {
 void Pool::change(Change change, Done done) {
   if (closed_) return done(std::unexpected(Refusal{false, "this node stops"}));
   const auto health = pulse_.health();
-  if (auto* create = std::get_if<Create>(&change))
-    create->avoid.assign(health.unsure.begin(), health.unsure.end());
+  if (auto* create = std::get_if<Create>(&change)) {
+    const auto avoid = nodes_to_avoid(atlas(), health, create->spec, site_.config.leader_pin);
+    create->avoid.assign(avoid.begin(), avoid.end());
+  }
   if (auto* admit = std::get_if<Admit>(&change)) admit->dead.assign(health.dead.begin(), health.dead.end());
   calls_.call(std::move(change), std::move(done));
+}
+
+void Pool::replace_file(const Adopt& file) {
+  for (Adopt& each : site_.config.files) {
+    if (each.spec.name == file.spec.name) each = file;
+  }
 }
 
 void Pool::route(Router::Route route, Router::Routed done) {

@@ -51,6 +51,7 @@ class Pool final : public node::Group, private node::Seating {
   void change(Change change, Done done);  // the atlas shows it when it is done
   void survey(Survey::Surveyed done) { survey_.ask(std::move(done)); }
   void route(Router::Route route, Router::Routed done);
+  void replace_file(const Adopt& file);  // this node has read a keyspace of its configuration again
   // For the listener there.
   void tell(NodeId to, Bytes message) { site_.send(to, Aside{std::move(message)}); }
 

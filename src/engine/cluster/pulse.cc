@@ -15,6 +15,18 @@ constexpr Duration time_to_appear = 10s;  // of a node that was admitted
 
 Duration least_round_trip(const Head& head) { return std::max<Duration>(20ms, head.heartbeat * 2 / 3); }
 
+constexpr const char* process_key = "process";  // a node publishes it last
+constexpr const char* traits_key = "traits";
+
+std::optional<Traits> traits_in(const Bytes& state) {
+  const auto published = codec::decode<std::map<std::string, Bytes>>(state);
+  if (!published || !published->contains(process_key)) return std::nullopt;
+  const auto told = published->find(traits_key);
+  if (told == published->end()) return Traits();
+  const auto traits = codec::decode<Traits>(told->second);
+  return traits ? std::optional(*traits) : std::nullopt;
+}
+
 }  // namespace
 
 void Pulse::follow_atlas() {
@@ -41,8 +53,11 @@ void Pulse::start() {
   protocol_ = site_->config.pulse(settings, {});
   Env env = site_->node.io().env();
   protocol_->start(env);
+  if (const auto& own = site_->config.traits)
+    step(
+        Ask<dissemination::Request>{dissemination::Publish{Bytes::literal(traits_key), codec::encode(*own)}});
   step(Ask<dissemination::Request>{
-      dissemination::Publish{Bytes::literal("process"), codec::encode(site_->node.incarnation())}});
+      dissemination::Publish{Bytes::literal(process_key), codec::encode(site_->node.incarnation())}});
 }
 
 void Pulse::receive(NodeId from, const Gossip& gossip) {
@@ -101,7 +116,7 @@ void Pulse::note(const dissemination::PeerState& state) {
     site_->say(node::Tap::Level::warning, "node " + site_->name_of(state.node) + " is dead");
   if (state.standing == Standing::alive && seen.standing >= Standing::dead)
     site_->say(node::Tap::Level::info, "node " + site_->name_of(state.node) + " is alive again");
-  seen = {state.standing, site_->now(), Bytes::copy(state.state.view()), true};
+  seen = {state.standing, site_->now(), Bytes::copy(state.state.view()), true, traits_in(state.state)};
   changed_(state.node, state.standing);
 }
 
@@ -117,10 +132,20 @@ bool Pulse::heard_alive(NodeId node) const {
   return node == site_->self() || (alive(node) && !seen_.at(node).process.empty());
 }
 
+std::optional<Traits> Pulse::traits(NodeId node) const {
+  if (node == site_->self()) return site_->config.traits.value_or(Traits());
+  const auto found = seen_.find(node);
+  return found == seen_.end() ? std::nullopt : found->second.traits;
+}
+
 Health Pulse::health() const {
   const Duration patience = site_->config.rebuild_after;
   Health health;
+  if (site_->config.full_nodes) health.full = site_->config.full_nodes();
+  if (const auto& own = site_->config.traits; own && !own->region.empty())
+    health.regions[site_->self()] = own->region;
   for (const auto& [id, seen] : seen_) {
+    if (seen.traits && !seen.traits->region.empty()) health.regions[id] = seen.traits->region;
     if (alive(id)) continue;
     health.unsure.insert(id);
     if (!dead(id)) continue;

@@ -30,6 +30,7 @@ class Pulse {
   [[nodiscard]] bool heard_alive(NodeId node) const;  // and not only taken for it since this node's start
   [[nodiscard]] bool dead(NodeId node) const { return standing(node) >= Standing::dead; }
   [[nodiscard]] Health health() const;
+  [[nodiscard]] std::optional<Traits> traits(NodeId node) const;  // none: not heard since this node's start
 
  private:
   struct Seen {
@@ -37,6 +38,7 @@ class Pulse {
     Instant since;
     Bytes process{};
     bool known = false;  // to the gossip
+    std::optional<Traits> traits{};
   };
 
   void start();

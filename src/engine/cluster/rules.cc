@@ -38,6 +38,15 @@ Ruled check(const Machine& machine) {
   return {};
 }
 
+Ruled edit_changes(Spec& spec, const Amend& amend) {
+  for (const auto& [key, value] : amend.changes)
+    value ? void(spec.changes[key] = *value) : void(spec.changes.erase(key));
+  std::size_t bytes = 0;
+  for (const auto& [key, value] : spec.changes) bytes += key.size() + value.size();
+  if (bytes <= most_settings_bytes) return {};
+  return refuse("the settings of a keyspace have at most {} bytes", most_settings_bytes);
+}
+
 class Rules {
  public:
   explicit Rules(const Atlas& atlas)
@@ -118,6 +127,7 @@ class Rules {
       row.pinned = amend.pinned.value_or(row.pinned);
       row.gateways = amend.gateways.value_or(row.gateways);
       row.bytes = amend.bytes.value_or(row.bytes);
+      if (auto fits = edit_changes(row.spec, amend); !fits) return fits;
       if (amend.replicas) {
         if (row.pinned) return refuse("keyspace '{}' is pinned to its members: add --movable", row.spec.name);
         if (auto fits = check_replicas(row, *amend.replicas); !fits) return fits;

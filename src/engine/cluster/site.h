@@ -46,7 +46,7 @@ struct Site {
 
   node::Node& node;
   const KeyspaceId id;  // of the pool's own group
-  const Config config;
+  Config config;
   Atlas atlas{};                             // durable
   std::map<Serial, node::Keyspace*> open{};  // and not stopped or closing
   std::map<KeyspaceId, Serial> serials{};    // of those

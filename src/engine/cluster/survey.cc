@@ -38,6 +38,8 @@ void Survey::finish() {
 
 Load Survey::own(std::uint64_t id) const {
   Load load{.id = id, .requests_a_second = rate_, .stopped = hosting_->stopped()};
+  load.version = site_->atlas.version();
+  if (site_->listener != nullptr) load.unapplied = site_->listener->unapplied();
   for (const auto& [serial, keyspace] : site_->open) {
     if (!keyspace->asleep()) ++load.awake;
     if (keyspace->leader() != keyspace->self()) continue;
