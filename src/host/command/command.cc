@@ -14,6 +14,7 @@
 #include "command/help/help.h"
 #include "command/help/suggest.h"
 #include "command/text/text.h"
+#include "core/go_duration.h"
 #include "server/server.h"
 
 namespace quorate::cli {
@@ -234,17 +235,13 @@ void print_warning(std::string_view text) {
 std::chrono::nanoseconds parse_duration(const std::string& text) {
   double value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  const std::string_view unit(end, static_cast<std::size_t>(text.data() + text.size() - end));
-  const double scale = unit.empty() || unit == "s" ? 1
-                       : unit == "ms"              ? 1e-3
-                       : unit == "us"              ? 1e-6
-                       : unit == "m"               ? 60
-                       : unit == "h"               ? 3600
-                                                   : 0;
-  if (error != std::errc() || scale == 0 || value < 0) {
-    throw Failure{kBadArguments, "bad duration \"" + text + "\": expecting a number with us, ms, s, m or h"};
+  const bool seconds = error == std::errc() && end == text.data() + text.size();  // a number without a unit
+  const auto duration = parse_go_duration(seconds ? fmt::format("{:.9f}s", value) : text);
+  if (!duration) {
+    throw Failure{kBadArguments,
+                  "bad duration \"" + text + "\": expecting a number with us, ms, s, m or h, such as 1m30s"};
   }
-  return std::chrono::duration_cast<std::chrono::nanoseconds>(std::chrono::duration<double>(value * scale));
+  return *duration;
 }
 
 std::int64_t parse_lease(const std::string& text) {

@@ -8,8 +8,10 @@
 
 #include "config/client_limits.h"
 #include "config/config.h"
+#include "config/declared_settings.h"
 #include "config/far_keys.h"
 #include "config/keyspace_text.h"
+#include "config/paths.h"
 #include "config/reachable.h"
 #include "config/section.h"
 #include "consul/service/consul_config.h"
@@ -34,14 +36,14 @@ tls::Version read_version(Section& section, const std::string& key) {
 tls::Settings read_tls(Section& section, const std::string& name) {
   tls::Settings settings;
   settings.names = {.certificate = name + ".certificate", .key = name + ".key", .ca = name + ".ca"};
-  settings.certificate = section.text("certificate", "");
-  settings.key = section.text("key", "");
+  settings.certificate = section.file("certificate");
+  settings.key = section.file("key");
   if (settings.certificate.empty() || settings.key.empty()) {
     section.missing(settings.certificate.empty() ? "certificate" : "key",
                     "certificate and key must both be named");
   }
-  settings.ca = section.text("ca", "");
-  settings.crl = section.text("crl", "");
+  settings.ca = section.file("ca");
+  settings.crl = section.file("crl");
   settings.allowed_cns = section.texts("allowed_cn");
   settings.allowed_hosts = section.texts("allowed_host");
   settings.lowest = read_version(section, "min_version");
@@ -92,7 +94,7 @@ void read_node(Section& section, Config& config) {
   const auto* id = section.find("id");
   config.id = NodeId(section.number("id", 0, 1, INT64_MAX));
   config.join = section.flag("join", false);
-  config.data = section.text("data", "");
+  config.data = section.file("data");
   if (config.data.empty()) section.missing("data", "the directory that holds the node's state");
   if (auto tls = section.table("tls")) config.peer_tls = read_tls(*tls, "node.tls");
   read_peers(section, config);
@@ -127,7 +129,7 @@ void read_node(Section& section, Config& config) {
   config.segment_bytes = section.bytes("log_segment", config.segment_bytes, 1U << 20U);
   config.log_bytes = section.bytes("log_limit", std::max(config.log_bytes, 4 * config.segment_bytes),
                                    4 * config.segment_bytes);
-  config.log_directory = section.text("log", "");
+  config.log_directory = section.file("log");
   config.repair = section.choice("repair", "auto", {"auto", "refuse"}) == "auto";
   config.memory_bytes = section.bytes("memory", 0, 32U << 20U);
   config.cores = section.number("cores", 0, 1, most_cores);
@@ -146,6 +148,13 @@ void read_users(Section& section, Keyspace& keyspace) {
   auto jwt = parse_auth_token(section.text("auth_token", "simple"));
   if (!jwt) section.fail(*section.find("auth_token"), "auth_token", jwt.error());
   keyspace.jwt = std::move(*jwt);
+  if (keyspace.jwt) {
+    for (std::string* path : {&keyspace.jwt->public_key, &keyspace.jwt->private_key}) {
+      const auto expanded = expand_home(*path);
+      if (!expanded) section.fail(*section.find("auth_token"), "auth_token", expanded.error());
+      *path = *expanded;
+    }
+  }
   keyspace.token_ttl = section.duration("auth_token_ttl", keyspace.token_ttl, 1s, 100'000h);
   keyspace.password_cost =
       static_cast<int>(section.number("bcrypt_cost", api::etcd::usual_password_cost,
@@ -164,18 +173,13 @@ void read_client_limits(Section& section, Keyspace& keyspace) {
   keyspace.ping_interval = section.duration("ping_interval", keyspace.ping_interval, 0s, 1000h);
   keyspace.ping_timeout = section.duration("ping_timeout", keyspace.ping_timeout, 1s, 24h);
   keyspace.progress_interval = section.duration("progress_interval", keyspace.progress_interval, 100ms, 24h);
-  if (auto table = section.table("limits")) {
-    if (keyspace.model != "etcd")
-      section.fail(*section.find("limits"), "limits", "is for keyspaces whose model is \"etcd\"");
-    keyspace.limits = read_limits(*table);
-  }
+  if (auto table = section.table("limits")) keyspace.limits = read_limits(*table);
   keyspace.gateway = section.flag("gateway", true);
   keyspace.hosts = section.texts("hosts");
   keyspace.cors = section.texts("cors");
 }
 
-Zookeeper read_zookeeper(Section& section) {
-  Zookeeper settings;
+Zookeeper read_zookeeper(Section& section, Zookeeper settings) {
   settings.tick = section.duration("tick_time", settings.tick, 10ms, 600s);
   settings.min_session_timeout = section.duration("min_session_timeout", 0s, 0s, 24h);
   settings.max_session_timeout = section.duration("max_session_timeout", 0s, 0s, 24h);
@@ -219,12 +223,8 @@ Keyspace read_keyspace(Section& section, const KnownNames& known) {
   }
   read_protocol(section, known, keyspace);
   keyspace.model = section.choice("model", "etcd", known.models);
+  refuse_other_models_keys(section, keyspace.model);
   if (auto table = section.table("tls")) keyspace.tls = read_tls(*table, "keyspace.tls");
-  if (auto table = section.table("zookeeper")) {
-    if (keyspace.model != "zookeeper")
-      section.fail(*section.find("zookeeper"), "zookeeper", "is for keyspaces whose model is \"zookeeper\"");
-    keyspace.zookeeper = read_zookeeper(*table);
-  }
   const bool tls = keyspace.tls.has_value();
   keyspace.listen = section.addresses("listen", tls);
   for (const auto& address : keyspace.listen) {
@@ -269,8 +269,12 @@ Keyspace read_keyspace(Section& section, const KnownNames& known) {
   read_far_keys(section, keyspace);
   read_users(section, keyspace);
   read_client_limits(section, keyspace);
+  if (section.raw().contains("max_request_bytes"))
+    keyspace.zookeeper.max_request_bytes = keyspace.max_request_bytes;
+  if (auto table = section.table("zookeeper"))
+    keyspace.zookeeper = read_zookeeper(*table, keyspace.zookeeper);
   keyspace.consul = read_consul(section, keyspace);
-  check_redis(section, keyspace);
+  check_redis(section);
   keyspace.shards = read_shards(section, keyspace);
   keyspace.ethereum = read_ethereum(section, keyspace);
   if (keyspace.client_urls.empty()) {
@@ -288,7 +292,7 @@ Config read_all(const toml::table& root, const std::string& file, const KnownNam
   config.cluster = top.text("cluster", config.cluster);
   if (config.cluster.find('\n') != std::string::npos)
     top.fail(*top.find("cluster"), "cluster", "must be one line");
-  config.log_outputs = top.texts("log_outputs");
+  config.log_outputs = top.files("log_outputs");
   config.log_level = top.choice("log_level", "info", {"debug", "info", "warn", "error"});
   const auto* node = top.find("node");
   if (!node) top.missing("[node]", "a table with id, data and peers");
@@ -305,6 +309,11 @@ Config read_all(const toml::table& root, const std::string& file, const KnownNam
     Section section(file, "keyspace", *element.as_table());
     Keyspace keyspace = read_keyspace(section, known);
     put_at_site(keyspace, config);
+    for (const std::string& key : keys_without_effect(keyspace)) {
+      const auto line = section.raw().at_path(key).node()->source().begin.line;
+      config.warnings.push_back(file + ":" + std::to_string(line) + ": " +
+                                has_no_effect(key, keyspace.model));
+    }
     for (const auto& other : config.keyspaces) {
       if (other.name == keyspace.name)
         section.fail(element, "name", "keyspace \"" + keyspace.name + "\" is there twice");
@@ -377,8 +386,13 @@ std::expected<Config, std::string> read_config(const std::string& file_name,
   std::ifstream file(file_name);
   std::ostringstream text;
   if (!file || !(text << file.rdbuf())) {
-    return std::unexpected(file_name +
-                           ": cannot be read; name a TOML file that exists (see `quorate serve --help`)");
+    std::error_code ignored;
+    const char* why = !std::filesystem::exists(file_name, ignored)
+                          ? "cannot be read; name a TOML file that exists"
+                      : std::filesystem::is_directory(file_name, ignored) ? "is a directory; name a TOML file"
+                      : !file.is_open()                                   ? "cannot be read by this user"
+                                        : "is empty; it needs a table [node] and a [[keyspace]]";
+    return std::unexpected(file_name + ": " + why + " (see `quorate serve --help`)");
   }
   auto config = is_zoo_cfg(text.str()) ? parse_zoo_cfg(text.str(), file_name)
                                        : parse_config(text.str(), file_name, protocols, models);

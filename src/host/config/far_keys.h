@@ -49,7 +49,6 @@ inline void read_far_keys(Section& section, Keyspace& keyspace) {
     if (!level) section.fail(*node, "reads", level.error());
     if (level->kind == replica::ReadLevel::Kind::revision)
       section.fail(*node, "reads", "only a request can name a revision");
-    if (keyspace.model != "etcd") section.fail(*node, "reads", "is for keyspaces whose model is \"etcd\"");
     keyspace.reads = *level;
   }
 }

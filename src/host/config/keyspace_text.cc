@@ -139,6 +139,22 @@ std::expected<void, std::string> put_setting(toml::table& table, const std::stri
 
 }  // namespace
 
+std::string whole_text_of(const Keyspace& keyspace) {
+  toml::table table = keyspace.table.empty() ? table_of_flags(keyspace) : toml::parse(keyspace.table);
+  table.erase("tls");
+  if (serves_tls(keyspace)) table.insert("tls", tls_table(*keyspace.tls));
+  return written(table);
+}
+
+std::expected<std::string, std::string> with_setting(const std::string& text,
+                                                     const std::string& setting) try {
+  toml::table table = toml::parse(text);
+  if (auto put = put_setting(table, setting); !put) return std::unexpected(put.error());
+  return written(table);
+} catch (const toml::parse_error& error) {
+  return std::unexpected("its settings are not TOML: " + one_line(std::string(error.description())));
+}
+
 bool is_node_name(const std::string& name) { return cluster::is_plain_name(name, "-_."); }
 
 PoolHost pool_host(const Config& node) {

@@ -19,6 +19,11 @@ namespace quorate::server {
 [[nodiscard]] std::expected<std::string, std::string> text_of(const std::vector<std::string>& given,
                                                               const std::string& model, const Keyspace& like);
 
+// For changed_settings.h: every setting that the keyspace runs with, and a text with one more KEY=VALUE.
+[[nodiscard]] std::string whole_text_of(const Keyspace& keyspace);
+[[nodiscard]] std::expected<std::string, std::string> with_setting(const std::string& text,
+                                                                   const std::string& setting);
+
 struct KeyspaceText {
   std::string name;
   std::string model;

@@ -4,6 +4,8 @@
 #include <charconv>
 
 #include "config/config.h"
+#include "config/paths.h"
+#include "core/go_duration.h"
 
 namespace quorate::server {
 namespace {
@@ -28,16 +30,11 @@ std::size_t distance(std::string_view a, std::string_view b) {  // Levenshtein's
   return row.back();
 }
 
+// Settings count in milliseconds. Less than one would become 0, which often means "never".
 std::optional<Duration> parse_duration(const std::string& text) {
-  std::int64_t count = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), count);
-  const std::string unit(end, text.data() + text.size());
-  if (error != std::errc() || count < 0 || count > 1'000'000) return std::nullopt;
-  if (unit == "ms") return std::chrono::milliseconds(count);
-  if (unit == "s") return std::chrono::seconds(count);
-  if (unit == "m") return std::chrono::minutes(count);
-  if (unit == "h") return std::chrono::hours(count);
-  return std::nullopt;
+  const auto time = parse_go_duration(text);
+  if (!time || (*time != Duration() && *time < 1ms)) return std::nullopt;
+  return std::chrono::round<std::chrono::milliseconds>(*time);
 }
 
 std::optional<std::uint64_t> parse_bytes(const std::string& text) {
@@ -78,6 +75,22 @@ std::string Section::text(const std::string& key, const std::string& fallback) {
   return node ? string_of(*node, key) : fallback;
 }
 
+std::string Section::file(const std::string& key) {
+  const auto expanded = expand_home(text(key, ""));
+  if (!expanded) fail(*find(key), key, expanded.error());
+  return *expanded;
+}
+
+std::vector<std::string> Section::files(const std::string& key) {
+  std::vector<std::string> all;
+  for_each_text(key, [&](const toml::node& node, const std::string& given) {
+    const auto expanded = expand_home(given);
+    if (!expanded) fail(node, key, expanded.error());
+    all.push_back(*expanded);
+  });
+  return all;
+}
+
 std::string Section::choice(const std::string& key, const std::string& fallback,
                             const std::vector<std::string>& allowed) {
   const auto* node = find(key);
@@ -115,7 +128,7 @@ Duration Section::duration(const std::string& key, Duration fallback, Duration l
   const auto value = node->is_string() ? parse_duration(**node->as_string()) : std::nullopt;
   if (!value || *value < low || *value > high) {
     fail(*node, key,
-         "must be a duration such as \"150ms\", \"2s\", \"5m\" or \"1h\", from " + words(low) + " to " +
+         "must be a duration such as \"150ms\", \"2s\", \"1m30s\" or \"1h\", from " + words(low) + " to " +
              words(high));
   }
   return *value;

@@ -28,6 +28,8 @@ class Section {
 
   const toml::node* find(const std::string& key);
   std::string text(const std::string& key, const std::string& fallback);
+  std::string file(const std::string& key);                // a path, see expand_home(); empty: none is given
+  std::vector<std::string> files(const std::string& key);  // a path, or an array of them
   std::string choice(const std::string& key, const std::string& fallback,
                      const std::vector<std::string>& allowed);
   bool flag(const std::string& key, bool fallback);

@@ -7,6 +7,7 @@
 
 #include "dashboard/pager.h"
 #include "observatory/subjects.h"
+#include "server/space_watch.h"
 
 namespace quorate::server {
 
@@ -24,8 +25,13 @@ class LogSubject : public dashboard::Subject {
 
   // `judge` tells by the command's result what came of it.
   void propose(Bytes command, bool grows, Told<void> (*judge)(const Bytes& result), Edited done) {
-    if (grows && served_.node.low_on_space())
-      return done(std::unexpected("The disk of this node is nearly full."));
+    const auto used = [this] {
+      dashboard::Replica replica;
+      describe(replica);
+      return replica.bytes;
+    };
+    if (const std::string why = grows ? why_no_room(served_, used) : ""; !why.empty())
+      return done(std::unexpected("There is no room: " + why + "."));
     submit(std::move(command), [judge, done = std::move(done)](replica::Outcome<Bytes> outcome) mutable {
       done(outcome ? judge(*outcome)
                    : std::unexpected(

@@ -5,12 +5,12 @@
 
 #include "cluster/pool.h"
 #include "core/id_text.h"
+#include "observatory/certificates.h"
 #include "observatory/meter.h"
 #include "registry/options.h"
 #include "registry/registry.h"
 #include "replica/far/chart.h"
 #include "runtime/clock.h"
-#include "tls/files.h"
 
 namespace quorate::server {
 namespace {
@@ -25,25 +25,6 @@ std::uint32_t quorum_of(std::size_t voters, bool byzantine, std::size_t write_qu
 
 std::size_t voters_of(const dashboard::Replica& replica) {
   return static_cast<std::size_t>(std::ranges::count_if(replica.seats, &dashboard::Seat::votes));
-}
-
-dashboard::WallTime time_of(const ASN1_TIME* time) {
-  constexpr std::chrono::seconds latest = 24h * 365 * 200;  // a Duration ends in the year 2262
-  std::tm parts{};
-  if (ASN1_TIME_to_tm(time, &parts) != 1) return {};
-  return std::clamp(std::chrono::seconds(::timegm(&parts)), 0s, latest);
-}
-
-// Of a chain, the one that ends first.
-void add_certificate(std::vector<dashboard::Certificate>& to, const std::string& keyspace,
-                     const tls::Settings& settings) {
-  const auto pairs = tls::read_own_certificates(settings.certificate, settings.key, settings.key_password);
-  if (!pairs || pairs->empty()) return;  // the node goes on with the last good files, and its log says so
-  const X509* first = pairs->front().certificate.get();
-  for (const auto& above : pairs->front().chain) {
-    if (time_of(X509_get0_notAfter(above.get())) < time_of(X509_get0_notAfter(first))) first = above.get();
-  }
-  to.push_back({keyspace, time_of(X509_get0_notBefore(first)), time_of(X509_get0_notAfter(first))});
 }
 
 }  // namespace

@@ -4,6 +4,8 @@ quorate_library(server_config
     foreign_data.cc
     ../config/any_port.cc ${SOURCES}/products/etcd/config/auth_token.cc ../config/client_limits.cc ../config/config.cc ../config/config_file.cc
     ${SOURCES}/products/etcd/config/etcd_flags.cc ${SOURCES}/products/etcd/config/etcd_yaml.cc ../config/keyspace_text.cc ../config/reachable.cc ../config/section.cc
+    ../config/changed_settings.cc ../config/declared_settings.cc ../config/paths.cc
+    ${SOURCES}/products/etcd/config/etcd_settings.cc ${SOURCES}/products/zookeeper/config/zoo_settings.cc
     ../config/tolerance.cc ${SOURCES}/products/etcd/config/discovery_srv.cc
     ${SOURCES}/products/zookeeper/config/jaas.cc ${SOURCES}/products/zookeeper/config/jaas.cc ${SOURCES}/products/zookeeper/config/properties.cc ${SOURCES}/products/zookeeper/config/zoo_cfg.cc
     ${SOURCES}/products/zookeeper/config/zoo_groups.cc ${SOURCES}/products/zookeeper/config/zoo_logins.cc ${SOURCES}/products/zookeeper/config/zoo_pages.cc
@@ -18,6 +20,8 @@ quorate_library(server
   SOURCES
     ${SOURCES}/products/etcd/service/etcd_keyspace.cc identify.cc listeners.cc logless.cc metrics.cc models.cc replicas.cc restore.cc server.cc services.cc
     shutdown.cc
+    check.cc reloader.cc services_settings.cc pool/settings.cc
+    ${SOURCES}/products/consul/service/consul_growth.cc ${SOURCES}/products/zookeeper/service/zoo_growth.cc
     far/far_keyspace.cc far/place_text.cc
     pool/admin.cc pool/door.cc pool/joining.cc pool/refounding.cc pool/report.cc pool/setup.cc
     pool/vigil.cc
@@ -41,6 +45,7 @@ quorate_seldom_runs(quorate_server)
 quorate_test(server
   SOURCES
     foreign_data_test.cc
+    ../config/changed_settings_test.cc
     ../config/any_port_test.cc ../config/client_limits_test.cc ../config/config_test.cc ${SOURCES}/products/etcd/config/etcd_flags_test.cc
     ${SOURCES}/products/etcd/config/etcd_yaml_test.cc ../config/reachable_test.cc ../config/tolerance_test.cc ${SOURCES}/products/etcd/config/discovery_srv_test.cc
     ${SOURCES}/products/zookeeper/config/zoo_cfg_test.cc ${SOURCES}/products/zookeeper/config/zoo_logins_test.cc ${SOURCES}/products/zookeeper/config/zoo_manual_test.cc

@@ -9,6 +9,7 @@
 #include "cluster/pool.h"
 #include "etcd/api/metrics.h"
 #include "etcd/api/process_metrics.h"
+#include "observatory/certificates.h"
 #include "server/service.h"
 
 namespace quorate::server {
@@ -126,6 +127,7 @@ void write_member_metrics(std::string& out, const Served& served, std::uint64_t 
       leader_changes);
   put("etcd_server_proposals_pending", "gauge", "Operations without an outcome.", status.pending);
   write_node_metrics(out, served.node, served.keyspace, served.pool);
+  write_certificate_metrics(out, served.node_config, served.config);
   api::etcd::write_process_metrics(out);
 }
 

@@ -27,13 +27,15 @@ constexpr DataModel all_data_models[] = {
        // Larger answers go out in portions.
        return make_shardable_etcd(std::clamp<std::uint64_t>(answer_bytes / 4, 4U << 20U, 64U << 20U));
      },
-     &serve_as<EtcdKeyspace>},
+     &serve_as<EtcdKeyspace>, false, nullptr, 250ms, &etcd_objection},
     {"zookeeper",
      [](std::uint64_t) -> std::unique_ptr<models::Model> { return models::znode::ZnodeModel::create(); },
      &serve_as<ZookeeperKeyspace>},
-    {"consul", &make_consul_model, &serve_consul, true, &start_consul_client},
-    {"redis", &make_redis_model, &serve_redis, false, nullptr, models::redis::tick_interval},
-    {"ethereum", &make_ethereum_model, &serve_ethereum},
+    {"consul", &make_consul_model, &serve_consul, true, &start_consul_client, 250ms, &consul_files_objection},
+    {"redis", &make_redis_model, &serve_redis, false, nullptr, models::redis::tick_interval,
+     &redis_objection},
+    {"ethereum", &make_ethereum_model, &serve_ethereum, false, nullptr, 250ms, &genesis_objection,
+     &ethereum_objection},
 };
 
 }  // namespace

@@ -23,6 +23,10 @@ struct DataModel {
   // Runs at a node of a pool that does not serve the keyspace, until the result is dropped.
   std::shared_ptr<void> (*start_agent)(runtime::Node& node, const Config& config, Door& door) = nullptr;
   Duration periodic_interval = 250ms;  // how often the leader's model is asked for a command
+  // Why its service could not open with these settings and the files that they name; empty if it could.
+  std::string (*objection)(const Keyspace& keyspace) = nullptr;
+  // The same for what only a new keyspace of a pool needs.
+  std::string (*objection_to_new)(const Keyspace& keyspace) = nullptr;
 };
 
 [[nodiscard]] std::span<const DataModel> data_models();

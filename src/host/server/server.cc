@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "config/any_port.h"
+#include "config/changed_settings.h"
 #include "config/reachable.h"
 #include "config/tolerance.h"
 #include "process/cores.h"
@@ -19,10 +20,12 @@
 #include "server/pool/joining.h"
 #include "server/pool/setup.h"
 #include "server/proof/settings.h"
+#include "server/reloader.h"
 #include "server/replicas.h"
 #include "server/restore.h"
 #include "server/services.h"
 #include "server/shutdown.h"
+#include "server/space_watch.h"
 #include "tls/context.h"
 #include "tls/self_signed.h"
 #include "zookeeper/service/zoo_joining.h"
@@ -195,10 +198,12 @@ std::expected<Exit, std::string> run_checked(Config& config) {
   auto of_node = node_config(config, shares, *std::move(admitted->identity));
   if (!of_node) return std::unexpected(of_node.error());
   of_node->links = *links;
+  SpaceWatch* space = nullptr;
+  SpaceWatch::add_to(*of_node, space);
   // ZooKeeper's tools add and remove the servers of a zoo.cfg.
   cluster::Pool* pool = nullptr;
   if (!config.zoo_cfg) {
-    if (auto added = add_pool(*of_node, config, shares, std::move(admitted->seed), pool); !added)
+    if (auto added = add_pool(*of_node, config, shares, std::move(admitted->seed), pool, space); !added)
       return std::unexpected(added.error());
   }
 
@@ -215,7 +220,8 @@ std::expected<Exit, std::string> run_checked(Config& config) {
   spdlog::info("node {:x} ({}) of cluster {:x}, start {}", (*node)->id().value, config.name,
                (*node)->cluster().value, (*node)->incarnation());
   if (auto sound = check_new_keyspaces(**node, config); !sound) return std::unexpected(sound.error());
-  Services services(**node, pool, config, shares, opened_in);
+  Services services(**node, pool, *space, config, shares, opened_in);
+  Reloader reloader(**node, pool, config, services);
   if (auto serving = services.start([] { notify_service_manager("READY=1"); }); !serving)
     return std::unexpected(serving.error());
   std::optional<joining::Porter> porter;
@@ -242,6 +248,7 @@ std::expected<Exit, std::string> run_checked(Config& config) {
 
 int run_server(const Config& told) {
   std::signal(SIGPIPE, SIG_IGN);
+  std::signal(SIGHUP, SIG_IGN);  // until there is something to reload
   Config config = told;
   const auto ports = choose_ports(config);
   if (!ports) {
@@ -258,7 +265,7 @@ int run_server(const Config& told) {
     ended = run_checked(config);
   }
   if (!ended) {
-    spdlog::critical("{}", ended.error());
+    spdlog::critical("{}", with_place(ended.error(), config.source));
     return exit_failed;
   }
   if (*ended == exit_ok) spdlog::info("stopped");

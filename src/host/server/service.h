@@ -24,6 +24,7 @@ namespace quorate::server {
 
 class Door;
 class Observatory;
+class SpaceWatch;
 
 enum class NodeState : std::uint8_t { unknown, alive, dead, removed };
 using NodeStates = std::map<NodeId, NodeState>;  // empty where there is no pool
@@ -42,6 +43,7 @@ class BareService {
   virtual void shutdown(std::function<void()> done) = 0;
   // What this node believes of the others. Every node is told; the leader's belief counts.
   virtual void nodes_are(const NodeStates& /*nodes*/) {}
+  virtual void quota_changed() {}  // its Keyspace has the new one
 };
 
 class Service : public BareService {
@@ -79,6 +81,8 @@ struct Served {
   cluster::Pool* pool = nullptr;          // null: this node can be in none
   std::function<bool()> managed = [] { return false; };  // a pool chooses its members
   Observatory* observatory = nullptr;                    // of the dashboard
+  const SpaceWatch* space = nullptr;                     // see why_no_room()
+  bool reopened = false;                                 // it replaces a service whose settings have changed
 
   // The keyspace's reactor. The service runs there, and may only look at the node (node/lane.h).
   [[nodiscard]] boost::asio::io_context& io() const { return runtime::Node::context_of(keyspace); }

@@ -15,15 +15,17 @@
 #include "server/far/far_keyspace.h"
 #include "server/logless.h"
 #include "server/models.h"
+#include "server/pool/settings.h"
 #include "server/pool/setup.h"
 #include "server/when_all.h"
 
 namespace quorate::server {
 
-Services::Services(runtime::Node& node, cluster::Pool* pool, const Config& config, const Shares& shares,
-                   std::chrono::steady_clock::duration opened_in)
+Services::Services(runtime::Node& node, cluster::Pool* pool, const SpaceWatch& space, const Config& config,
+                   const Shares& shares, std::chrono::steady_clock::duration opened_in)
     : node_(node),
       pool_(pool),
+      space_(space),
       config_(config),
       shares_(shares),
       opened_in_(opened_in),
@@ -31,12 +33,15 @@ Services::Services(runtime::Node& node, cluster::Pool* pool, const Config& confi
           node.context(), [pool](NodeId to, Bytes frame) { pool->tell(to, std::move(frame)); },
           node.incarnation()),
       observatory_(std::make_unique<Observatory>(node, pool, config)) {
+  node_.on_keyspace_failed(
+      [this](KeyspaceId id, const std::string& reason) { return keyspace_failed(id, reason); });
   if (pool_ == nullptr) return;
   admin_ = std::make_unique<Admin>(node.context(), *pool_, config);
   pool_->listen(this);
 }
 
 Services::~Services() {
+  node_.on_keyspace_failed(nullptr);
   if (pool_ != nullptr) pool_->listen(nullptr);
 }
 
@@ -77,14 +82,23 @@ std::expected<void, std::string> Services::start(std::function<void()> ready) {
   const auto awaited = when_all(node_.context(), [this, ready = std::move(ready)] {
     if (!ending_) ready();
   });
+  if (pool_ != nullptr) {
+    if (auto apart = check_ports_of_file(pool_->atlas(), node_.id(), config_); !apart) return apart;
+  }
   for (const Keyspace& config : config_.keyspaces) {
-    Entrance& its = entrance(runtime::keyspace_id(config.name).value, config.name);
+    const Key key = runtime::keyspace_id(config.name).value;
+    Entrance& its = entrance(key, config.name);
     runtime::Keyspace* replica = node_.keyspace(config.name);
     if (replica == nullptr && !stands_alone(config)) continue;  // the pool has moved it
-    its.serving = std::make_unique<Serving>();
-    *its.serving->awaited = awaited;
-    if (auto served = replica != nullptr ? serve(its, *replica, config) : serve_alone(its, config); !served)
-      return served;
+    auto wanted = wanted_config(key, its);
+    if (!wanted) {
+      return std::unexpected("keyspace '" + config.name +
+                             "': with what `keyspace set` has changed: " + wanted.error());
+    }
+    its.config = std::make_shared<Keyspace>(*std::move(wanted));
+    for (const std::string& setting : differing_keys(config, *its.config))
+      spdlog::info("keyspace {}: `keyspace set` overrides {}", config.name, setting);
+    if (auto served = begin_serving(its, replica, awaited); !served) return served;
   }
   if (pool_ == nullptr) return {};
   if (pool_->founded()) changed();
@@ -107,6 +121,18 @@ void Services::watch_nodes() {
       .look();
 }
 
+std::expected<void, std::string> Services::begin_serving(Entrance& its, runtime::Keyspace* replica,
+                                                         std::shared_ptr<void> awaited) {
+  const bool seated = replica != nullptr && replica->seated();
+  if (seated) its.config->listen_metrics.clear();
+  note_files(its);
+  its.serving = std::make_unique<Serving>();
+  its.serving->config = its.config;
+  its.serving->binds_itself = !seated;
+  *its.serving->awaited = std::move(awaited);
+  return replica != nullptr ? serve(its, *replica, *its.config) : serve_alone(its, *its.config);
+}
+
 std::expected<void, std::string> Services::serve(Entrance& its, runtime::Keyspace& replica,
                                                  const Keyspace& config) {
   const node::Lane::Visit visit(replica.lane());
@@ -117,6 +143,7 @@ std::expected<void, std::string> Services::serve(Entrance& its, runtime::Keyspac
   };
   Serving& serving = *its.serving;
   serving.lists_nodes = (*find_data_model(config.model))->lists_nodes;
+  const bool at_home = &replica.lane() == &node_.lanes().home();  // as the pool is
   const Served served{.node = node_,
                       .keyspace = replica,
                       .node_config = config_,
@@ -125,10 +152,12 @@ std::expected<void, std::string> Services::serve(Entrance& its, runtime::Keyspac
                       .descriptors = shares_.descriptors.clients,
                       .opened_in = opened_in_,
                       .door = its.door.get(),
-                      .admin = runs_pool(config, config_) ? admin_.get() : nullptr,
+                      .admin = at_home && runs_pool(config, config_) ? admin_.get() : nullptr,
                       .pool = pool_,
                       .managed = managed,
-                      .observatory = observatory_.get()};
+                      .observatory = observatory_.get(),
+                      .space = &space_,
+                      .reopened = !its.former.empty()};
   serving.replica = &replica;
   if (const Logless* logless = find_logless(config.protocol)) {
     serving.service =
@@ -182,41 +211,35 @@ void Services::changed() {
 }
 
 void Services::tend_agent(Entrance& its) {
-  if (its.agent || its.refused || !its.door->is_open() || (its.serving && !its.serving->stopping)) return;
-  if (const auto start_agent = (*find_data_model(its.door->config().model))->start_agent)
-    its.agent = start_agent(node_, config_, *its.door);
+  if (its.agent || !its.config || !its.door->is_open()) return;
+  if (its.serving && (!its.serving->stopping || its.serving->replaced)) return;
+  const auto start_agent = (*find_data_model(its.door->config().model))->start_agent;
+  if (start_agent == nullptr) return;
+  note_files(its);
+  its.agent = start_agent(node_, config_, *its.door);
 }
 
 void Services::follow(const cluster::KeyspaceRow& row) {
   Entrance& its = entrance(key_of(row), row.spec.name);
   runtime::Keyspace* replica = pool_->replica(row.serial);
   const cluster::Seat* seat = replica != nullptr ? row.seat(replica->self()) : nullptr;
-  if (its.serving && seat != nullptr && seat->stage >= cluster::Stage::retiring) stop(*its.serving, nullptr);
-  const bool binds_itself = its.serving && !its.serving->stopping && !its.serving->config;
+  if (its.serving && seat != nullptr && seat->stage >= cluster::Stage::retiring) {
+    its.serving->replaced = false;
+    stop(*its.serving, nullptr);
+  }
+  if (!its.told || its.told->first != row.spec.settings || its.told->second != row.spec.changes) {
+    its.told.emplace(row.spec.settings, row.spec.changes);
+    configure(key_of(row), its, keyspace_of(row.spec, config_), false);
+  }
+  if (!its.config) return;
+  const bool binds_itself =
+      its.serving && its.serving->binds_itself && (!its.serving->stopping || its.serving->replaced);
+  if (!binds_itself && !its.door->is_open()) its.door->open(*its.config);
   const bool begins = !its.serving && seat != nullptr && pool_->may_serve(*seat) && replica->seated() &&
                       !config_.site.witness;
-  const bool renewed = std::exchange(its.settings, row.spec.settings) != row.spec.settings;
-  if (binds_itself || (!renewed && (its.refused || (its.door->is_open() && !begins)))) return;
-  its.agent.reset();
-  auto config = keyspace_of(row.spec, config_);
-  its.refused = !config;
-  if (!config)
-    return spdlog::error("keyspace {}: this node can not serve it: {}", row.spec.name, config.error());
-  if (renewed || !its.door->is_open()) its.door->open(*config);
-  if (renewed && its.serving && !its.serving->stopping) {
-    // Its old ones may let in whom the new ones do not.
-    spdlog::warn("keyspace {}: its settings have changed. This node relays its clients until it is restarted",
-                 row.spec.name);
-    stop(*its.serving, nullptr);
-  }
   if (!begins) return;
-  config->listen_metrics.clear();
-  its.serving = std::make_unique<Serving>();
-  its.serving->config = std::make_unique<const Keyspace>(*std::move(config));
-  if (const auto served = serve(its, *replica, *its.serving->config); !served) {
-    spdlog::error("{}; this node relays its clients", served.error());
-    stop(*its.serving, nullptr);
-  }
+  its.agent.reset();
+  serve_or_report(its, replica);
   if ((*find_data_model(row.spec.model))->lists_nodes) watch_nodes();
 }
 
@@ -245,11 +268,14 @@ void Services::closing(runtime::Keyspace& keyspace, std::function<void()> done) 
     return each.second.serving && each.second.serving->replica == &keyspace;
   });
   if (at == entrances_.end()) return done();
+  at->second.serving->replaced = false;
   stop(*at->second.serving, [this, key = at->first, done = std::move(done)] {
-    auto& serving = entrances_.at(key).serving;
+    Entrance& its = entrances_.at(key);
     {
-      const node::Lane::Visit visit(lane_of(*serving));
-      serving.reset();
+      const node::Lane::Visit visit(lane_of(*its.serving));
+      its.serving.reset();
+      its.former.clear();
+      its.failure.clear();
     }
     done();
     changed();

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "api/proto/keyspaces.pb.h"
+#include "cli/cluster/keyspace_settings.h"
 #include "cli/cluster/pool.h"
 #include "client/etcd.h"
 #include "command/text/printers.h"
@@ -92,8 +93,16 @@ int set_keyspace(Command& command, const quoratepb::PoolAmend& amend) {
   const std::string& name = amend.name();
   const std::string& protocol = amend.protocol();
   const bool places = amend.replicas() != 0 || amend.pin() != quoratepb::PoolAmend::AS_IT_IS;
+  if (!amend.settings().empty() || !amend.unset().empty()) {
+    if (places || !protocol.empty())
+      throw Failure{kBadArguments,
+                    "change settings in one command, and the protocol or the replicas in another"};
+    change_settings(command, amend);
+    print(command.format() == Format::json ? "{}\n" : "Keyspace " + name + " has the new settings\n");
+    return kOk;
+  }
   if (!places && protocol.empty())
-    throw Failure{kBadArguments, "say what to set: --protocol, --replicas, --pinned or --movable"};
+    throw Failure{kBadArguments, "say what to set: --protocol, --replicas, --pinned, --movable or --set"};
   const auto cluster = command.connect();
   if (places || look_at_pool(*cluster, name)) return amend_pool_keyspace(command, amend);
   if (const auto warning = lost_tolerance(*cluster, name, protocol); !warning.empty()) print_warning(warning);
@@ -118,6 +127,7 @@ int keyspace(std::vector<std::string> args) {
   quorate keyspace show default                 with its former and available protocols
   quorate keyspace set default --protocol paxos
                                                 switch all members while they serve clients
+  quorate keyspace set default --set quota=4GiB change a setting while it runs
   quorate keyspace create orders --port 2400    every node serves it there; three hold it
   quorate keyspace create jobs --port 2401 --model zookeeper --protocol zab --replicas 5
   quorate keyspace drop orders                  asks first)");
@@ -128,9 +138,9 @@ int keyspace(std::vector<std::string> args) {
   std::uint32_t replicas = 0;
   bool pinned = false;
   bool movable = false;
-  auto& set_app = command.sub("set", "Change its protocol, or where its replicas are.", [&] {
-    using Amend = quoratepb::PoolAmend;
-    Amend amend;
+  using Amend = quoratepb::PoolAmend;
+  Amend amend;
+  auto& set_app = command.sub("set", "Change its settings, its protocol, or where its replicas are.", [&] {
     amend.set_name(name);
     amend.set_protocol(protocol);
     amend.set_replicas(replicas);
@@ -144,6 +154,7 @@ int keyspace(std::vector<std::string> args) {
   auto* pin = set_app.add_flag("--pinned", pinned, "the pool leaves its members alone");
   set_app.add_flag("--movable", movable, "the pool moves it off nodes that drain or stay dead")
       ->excludes(pin);
+  add_setting_flags(set_app, amend);
   add_pool_verbs(command);
   return command.run(std::move(args));
 }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <iostream>
+#include <map>
 #include <memory>
 
 #include <fmt/format.h>
@@ -150,6 +151,10 @@ std::string describe_pool_keyspace(const PoolState& pool, const PoolKeyspace& ke
   out += fmt::format("replicas {} ({})\nendpoints {}\n", fmt::join(places_of(pool, keyspace), ", "),
                      keyspace.pinned() ? "pinned" : fmt::format("{} wanted", keyspace.wanted_replicas()),
                      fmt::join(keyspace.addresses(), ","));
+  for (const auto& [key, value] :
+       std::map<std::string, std::string>(keyspace.changes().begin(), keyspace.changes().end()))
+    out += fmt::format("changed {}={}\n", key, value);
+  for (const auto& [node, why] : keyspace.failures()) out += fmt::format("not served by {}: {}\n", node, why);
   if (!keyspace.settings().empty()) out += "\n" + keyspace.settings() + "\n";
   return out;
 }

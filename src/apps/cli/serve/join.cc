@@ -3,11 +3,13 @@
 #include <cstdlib>
 #include <fstream>
 
+#include "cli/serve/check_flag.h"
 #include "cli/serve/site_flags.h"
 #include "cli/server_verbs.h"
 #include "command/command.h"
 #include "command/help/help.h"
 #include "config/keyspace_text.h"
+#include "config/paths.h"
 #include "config/reachable.h"
 #include "consul/service/consul_client.h"
 #include "process/logging.h"
@@ -38,6 +40,7 @@ struct JoinFlags {
   std::string token_file;
   std::string rebuild_after;
   std::string log_format = "text";
+  bool check = false;
 
   void add_to(CLI::App& app) {
     auto& pool = config.pool;
@@ -83,6 +86,7 @@ struct JoinFlags {
         ->type_name("KEY=VALUE");
     app.add_option("--dashboard", config.dashboard, "what /ui allows: off, read or write (read)")
         ->check(CLI::IsMember({"off", "read", "write"}));
+    app.add_flag("--check", check, check_flag_help);
     app.add_option("--log-format", log_format, "text, or json")->check(CLI::IsMember({"text", "json"}));
     app.add_option("--log-level", config.log_level, "debug, info, warn or error")
         ->check(CLI::IsMember({"debug", "info", "warn", "error"}));
@@ -107,6 +111,7 @@ struct JoinFlags {
       throw Failure{0, why};
     peers.names = {"--peer-cert-file", "--peer-key-file", "--peer-trusted-ca-file"};
     if (!peers.certificate.empty()) config.peer_tls = peers;
+    if (const auto expanded = server::expand_paths(config); !expanded) throw Failure{0, expanded.error()};
   }
 
   // Editors and shells add line ends, and some a byte order mark.
@@ -134,6 +139,7 @@ int serve_joined(std::vector<std::string> args) {
     std::fprintf(stderr, "quorate serve: %s\n", failure.text.c_str());
     return server::exit_usage;
   }
+  if (flags.check) return report_check(flags.config);
   const auto format = flags.log_format == "json" ? server::LogFormat::json : server::LogFormat::text;
   if (const auto set = server::set_up_logging(flags.config.log_level, format, {}); !set) {
     std::fprintf(stderr, "quorate serve: %s\n", set.error().c_str());

@@ -8,12 +8,14 @@
 #include <CLI/Formatter.hpp>
 #include <unistd.h>
 
+#include "cli/serve/check_flag.h"
 #include "cli/serve/etcd_options.h"
 #include "cli/serve/given.h"
 #include "cli/serve/site_flags.h"
 #include "cli/server_verbs.h"
 #include "command/command.h"
 #include "command/help/help.h"
+#include "config/paths.h"
 #include "etcd/config/etcd_yaml.h"
 #include "process/logging.h"
 #include "process/ownership.h"
@@ -54,6 +56,7 @@ ENVIRONMENT
 
 SIGNALS
   SIGINT, SIGTERM: hand over leadership, end open requests, stop. A second one: stop at once.
+  SIGHUP: read the configuration file again, and apply what can change without a restart.
 
 EXIT STATUS
   0 stopped on request   1 could not start or could not go on, the last line of the log says why   2 wrong usage
@@ -61,6 +64,7 @@ EXIT STATUS
 
 EXAMPLES
   quorate serve --config node1.toml
+  quorate serve --config node1.toml --check
   quorate serve --name n0 --data-dir n0.etcd --listen-client-urls http://127.0.0.1:2379 \
       --advertise-client-urls http://127.0.0.1:2379)";
 
@@ -76,6 +80,7 @@ class Serve {
                     "etcd's YAML file; other flags and the environment are then ignored")
         ->type_name("FILE")
         ->group("etcd's flags");
+    app_.add_flag("--check", check_, check_flag_help);
     app_.add_flag("--version", version_, "print the version and exit");
     app_.add_option("--log-format", log_format_, "text, or json (one object per line)")
         ->check(CLI::IsMember({"text", "console", "json"}));
@@ -110,6 +115,8 @@ class Serve {
       return refuse("--force-new-cluster: a witness has no state to go on with");
     if (!dashboard_.empty()) config->dashboard = dashboard_;
     std::ranges::copy(given_.warnings, std::back_inserter(config->warnings));
+    if (const auto expanded = server::expand_paths(*config); !expanded) return refuse(expanded.error());
+    if (check_) return report_check(*config);
     const auto format = log_format_ == "json" ? server::LogFormat::json : server::LogFormat::text;
     auto set = server::set_up_logging(config->log_level, format, config->log_outputs);
     const server::OwnerKeeper owner(config->data, config->log_directory);
@@ -190,7 +197,9 @@ class Serve {
     if (const auto typed = etcd_.first_given(); !typed.empty()) {
       return std::unexpected(typed + " and --config do not go together");
     }
-    auto config = server::read_config(file_, protocols, server::data_model_names());
+    const auto file = server::expand_home(file_);
+    if (!file) return std::unexpected("--config: " + file.error());
+    auto config = server::read_config(*file, protocols, server::data_model_names());
     if (config && (debug_ || app_.get_option("--log-level")->count() != 0)) config->log_level = log_level();
     return config;
   }
@@ -206,6 +215,7 @@ class Serve {
   std::string log_format_ = "text";
   std::string log_level_ = "info";
   std::string dashboard_;
+  bool check_ = false;
   bool debug_ = false;
   bool version_ = false;
   bool force_new_cluster_ = false;

@@ -8,14 +8,12 @@
 #include "cluster/rules.h"
 #include "cluster/shard_groups.h"
 #include "config/keyspace_text.h"
-#include "consul/service/consul_keyspace.h"
-#include "ethereum/service/ethereum_keyspace.h"
 #include "joining/porter.h"
 #include "net/acceptor.h"
-#include "registry/options.h"
 #include "registry/registry.h"
 #include "server/logless.h"
 #include "server/pool/report.h"
+#include "server/pool/settings.h"
 #include "server/pool/setup.h"
 
 namespace quorate::server {
@@ -66,8 +64,16 @@ void Admin::change(const Request& request, Changed done) {
     if (const Asked asked = change_of(request); !asked)
       return done(std::unexpected(status_of({true, asked.error()})));
   }
+  if (!pool_.founded() && changes_settings(request.amend())) {
+    if (const auto edits = setting_edits(request.amend(), pool_, config_); !edits)
+      return done(std::unexpected(status_of({true, edits.error()})));
+  }
   pool_.refresh([this, request, done = std::move(done)](const std::expected<void, cluster::Refusal>& fresh) {
-    fresh ? change_now(request, done) : done(std::unexpected(status_of({true, fresh.error().words})));
+    if (!fresh) return done(std::unexpected(status_of({true, fresh.error().words})));
+    if (!changes_settings(request.amend())) return change_now(request, done);
+    await_live_settings(io_, pool_, [this, request, done](const std::expected<void, std::string>& able) {
+      able ? change_now(request, done) : done(std::unexpected(status_of({true, able.error()})));
+    });
   });
 }
 
@@ -131,25 +137,14 @@ Admin::Asked Admin::create(const quoratepb::PoolCreate& asked) const {
   const auto keyspace = keyspace_of(spec, config_);
   if (!keyspace) return std::unexpected(keyspace.error());
   spec.needs_states = keyspace->verifiable;
-  if (const std::string why = keyspace->consul ? consul_objection(*keyspace) : ""; !why.empty())
-    return std::unexpected(why);
-  if (const std::string why = keyspace->ethereum ? ethereum_objection(*keyspace) : ""; !why.empty())
-    return std::unexpected(why);
   if (const std::string why = keyspace->consul || keyspace->ethereum ? "" : why_unmovable(*keyspace);
       !why.empty())
     return std::unexpected("a pool can not place this keyspace: " + why + ". Put it into the configuration");
-  if (const Logless* logless = find_logless(spec.protocol)) {
-    if (spec.model != logless->model)
-      return std::unexpected("the protocol " + spec.protocol + " needs --model " + logless->model);
-    if (auto group = logless->group(config_, *keyspace); !group) return std::unexpected(group.error());
-  } else if (auto options = registry::with_options(**registry::find(spec.protocol), keyspace->options);
-             !options) {
-    return std::unexpected(options.error());
-  }
-  if (keyspace->tls) {
-    if (auto context = tls::Context::open(tls::Side::server, *keyspace->tls); !context)
-      return std::unexpected("TLS: " + context.error());
-  }
+  if (const Logless* logless = find_logless(spec.protocol);
+      logless != nullptr && spec.model != logless->model)
+    return std::unexpected("the protocol " + spec.protocol + " needs --model " + logless->model);
+  if (auto sound = check_new_keyspace(spec, *keyspace, pool_, config_); !sound)
+    return std::unexpected(sound.error());
   const auto has_port = [&](const auto& each) { return each.second.spec.port == spec.port; };
   if (std::ranges::none_of(rows, has_port)) {  // else the directory names the keyspace that has it
     const std::string host = pool_host(config_).listens;
@@ -165,6 +160,11 @@ Admin::Asked Admin::amend(const quoratepb::PoolAmend& asked) const {
   const cluster::KeyspaceRow* row = pool_.atlas().keyspace_named(asked.name());
   if (row == nullptr || row->serial == cluster::directory_serial) return no_keyspace(asked.name());
   cluster::Amend amend{.serial = row->serial, .protocol = asked.protocol()};
+  if (changes_settings(asked)) {
+    auto edits = setting_edits(asked, pool_, config_);
+    if (!edits) return std::unexpected(edits.error());
+    amend.changes = *std::move(edits);
+  }
   if (asked.replicas() != 0) amend.replicas = asked.replicas();
   if (asked.pin() != quoratepb::PoolAmend::AS_IT_IS)
     amend.pinned = asked.pin() == quoratepb::PoolAmend::PINNED;

@@ -6,6 +6,7 @@
 
 #include "cluster/shard_groups.h"
 #include "cluster/witnesses.h"
+#include "config/changed_settings.h"
 #include "config/keyspace_text.h"
 #include "server/pool/setup.h"
 
@@ -51,13 +52,28 @@ void describe(quoratepb::PoolKeyspace& to, const cluster::KeyspaceRow& row, cons
   to.set_asleep(leader->second.second.asleep);
 }
 
+void add_progress(quoratepb::PoolKeyspace& to, const cluster::KeyspaceRow& row, const cluster::Atlas& atlas,
+                  const cluster::Survey::Loads& loads) {
+  to.mutable_changes()->insert(row.spec.changes.begin(), row.spec.changes.end());
+  for (const auto& [id, load] : loads) {
+    if (load.version == 0 || !atlas.has(id)) continue;
+    const std::string& name = atlas.node(id)->machine.name;
+    const auto its = std::ranges::find(load.unapplied, row.serial, &cluster::Unapplied::serial);
+    if (load.version < row.version || (its != load.unapplied.end() && its->failure.empty())) {
+      to.add_applying(name);
+    } else if (its != load.unapplied.end()) {
+      (*to.mutable_failures())[name] = one_line(its->failure);
+    }
+  }
+}
+
 // A node whose file has the keyspace listens where that says, and the atlas does not know where that is.
 void add_addresses(quoratepb::PoolKeyspace& to, const cluster::KeyspaceRow& row, const cluster::Atlas& atlas,
                    const Config& config, bool of_replicas) {
   const auto keyspace = keyspace_of(row.spec, config);
   const bool tls = keyspace && std::ranges::any_of(keyspace->listen, &net::Address::tls);
   to.set_tls(tls);
-  to.set_settings(row.spec.settings);
+  to.set_settings(text_with(row.spec.settings, row.spec.changes).value_or(row.spec.settings));
   std::map<std::uint32_t, std::string> in_order;
   for (const auto& [id, node] : atlas.nodes()) {
     if (node.duty == cluster::Duty::removed || node.machine.host.empty()) continue;
@@ -69,7 +85,16 @@ void add_addresses(quoratepb::PoolKeyspace& to, const cluster::KeyspaceRow& row,
             ? own->second
             : net::to_url({node.machine.host, static_cast<std::uint16_t>(row.spec.port), tls});
   }
-  for (const auto& [number, address] : in_order) to.add_addresses(address);
+  // A node tells the atlas the scheme of its file, and `keyspace set` may have changed that.
+  const bool tls_changed =
+      std::ranges::any_of(row.spec.changes, [](const auto& each) { return each.first.starts_with("tls"); });
+  for (auto& [number, url] : in_order) {
+    if (auto address = net::parse_address(url); address && tls_changed) {
+      address->tls = tls;
+      url = net::to_url(*address);
+    }
+    to.add_addresses(url);
+  }
 }
 
 void describe(quoratepb::PoolNode& to, const cluster::NodeRow& row, const cluster::Pool& pool,
@@ -107,6 +132,7 @@ quoratepb::PoolSurveyResponse report_on(const cluster::Pool& pool, const cluster
     } else if (!cluster::ShardGroup::of(row.spec) && (keyspace.empty() || keyspace == row.spec.name)) {
       auto& to = *report.add_keyspaces();
       describe(to, row, atlas, loads, leaders);
+      add_progress(to, row, atlas, loads);
       if (!keyspace.empty() || asked.for_backup()) add_addresses(to, row, atlas, config, asked.for_backup());
     }
   }

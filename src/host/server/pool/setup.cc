@@ -4,7 +4,9 @@
 
 #include "cluster/rules.h"
 #include "cluster/shard_groups.h"
+#include "config/changed_settings.h"
 #include "config/keyspace_text.h"
+#include "config/section.h"
 #include "core/id_text.h"
 #include "etcd/service/shard/groups.h"
 #include "registry/pool.h"
@@ -12,9 +14,19 @@
 #include "server/logless.h"
 #include "server/models.h"
 #include "server/proof/settings.h"
+#include "server/space_watch.h"
 
 namespace quorate::server {
 namespace {
+
+// Placement asks for each of thousands of keyspaces, and few have a pin.
+std::string leader_pin_of(const cluster::Spec& spec) try {
+  return spec.settings.contains("leader") ? toml::parse(spec.settings)["leader"].value_or(std::string()) : "";
+} catch (const toml::parse_error&) {  // no node can open that keyspace, and each says so
+  return {};
+}
+
+}  // namespace
 
 // Clusters that etcd's flags start keep their members, as their tools expect.
 cluster::Adopt file_of(const Keyspace& keyspace, const Config& config) {
@@ -33,9 +45,21 @@ cluster::Adopt file_of(const Keyspace& keyspace, const Config& config) {
           .fixed = fixed};
 }
 
-}  // namespace
-
 std::expected<Keyspace, std::string> keyspace_of(const cluster::Spec& spec, const Config& config) {
+  auto created = keyspace_as_created(spec, config);
+  if (!created || spec.changes.empty()) return created;
+  auto changed = with_changes(*created, spec.changes);
+  if (changed || why_unmovable(*created).empty() ||
+      std::ranges::count(config.keyspaces, spec.name, &Keyspace::name) != 0)
+    return changed;
+  // This node only relays the keyspace, or is its agent. It was not told the whole table of the model, so a
+  // change of that table may not fit the part that it has.
+  SettingChanges shared = spec.changes;
+  std::erase_if(shared, [&](const auto& each) { return each.first.starts_with(spec.model + "."); });
+  return with_changes(*created, shared);
+}
+
+std::expected<Keyspace, std::string> keyspace_as_created(const cluster::Spec& spec, const Config& config) {
   const auto own = std::ranges::find(config.keyspaces, spec.name, &Keyspace::name);
   if (own != config.keyspaces.end()) return *own;
   std::vector<std::string> protocols;
@@ -70,7 +94,7 @@ cluster::Machine machine_of(const Config& config, NodeId self, const std::string
 
 std::expected<void, std::string> add_pool(runtime::NodeConfig& node, const Config& config,
                                           const Shares& shares, std::optional<cluster::Delta> seed,
-                                          cluster::Pool*& made) {
+                                          cluster::Pool*& made, SpaceWatch* const& space) {
   const auto key = runtime::own_key(config.data);
   if (!key) return std::unexpected(key.error());
   cluster::Config of_pool{.self = node.identity.node,
@@ -94,6 +118,9 @@ std::expected<void, std::string> add_pool(runtime::NodeConfig& node, const Confi
                           .storage = {},
                           .pulse = registry::for_pulse(),
                           .rebuild_after = config.pool.rebuild_after};
+  of_pool.traits = cluster::Traits{config.site.region, {cluster::live_settings_ability}};
+  of_pool.leader_pin = &leader_pin_of;
+  of_pool.full_nodes = [&space] { return space->full_nodes(); };
   of_pool.storage.shared_cache = shares.cache;
   for (const auto& keyspace : config.keyspaces) {
     if (!stands_alone(keyspace)) of_pool.files.push_back(file_of(keyspace, config));

@@ -30,6 +30,7 @@ ConsulModel::~ConsulModel() = default;
 
 const Catalog& ConsulModel::catalog() const { return store_->catalog; }
 const Directory& ConsulModel::directory() const { return store_->directory; }
+std::uint64_t ConsulModel::bytes() const { return store_->bytes(); }
 std::optional<Entry> ConsulModel::entry(std::string_view key) const { return store_->entry(key); }
 std::uint64_t ConsulModel::index(const Topic& topic) const { return store_->index(topic); }
 

@@ -65,6 +65,8 @@ class ConsulModel final : public Model {
 
   [[nodiscard]] const Catalog& catalog() const;
   [[nodiscard]] const Directory& directory() const;
+  // Of all records, keys and values. The first call after open() reads the whole state.
+  [[nodiscard]] std::uint64_t bytes() const;
   [[nodiscard]] std::optional<Entry> entry(std::string_view key) const;
   // Visits the entries below a prefix in order, and returns the index of that topic.
   std::uint64_t entries(std::string_view prefix, const std::function<void(Entry&&)>& visit) const;

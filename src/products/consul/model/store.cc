@@ -52,6 +52,11 @@ void include(Set& set, Key key, bool add) {
   add ? void(set.insert(std::move(key))) : void(set.erase(key));
 }
 
+// Stamps and timers are the store's own bookkeeping, which a client can not delete.
+bool is_counted(storage::Table in, std::string_view key) {
+  return in == table::entries || (in == table::records && static_cast<Row>(key.front()) < Row::stamp);
+}
+
 void sort_once(std::vector<Topic>& topics) {
   std::ranges::sort(topics);
   topics.erase(std::ranges::unique(topics).begin(), topics.end());
@@ -106,6 +111,7 @@ std::unique_ptr<storage::Inspection> begin_inspection() {
 void Store::open(storage::Engine& engine) {
   engine_ = &engine;
   saved_ = state = load_state(engine);
+  bytes_.reset();
   catalog.clear();
   directory = {};
   key_stamps_.clear();
@@ -122,6 +128,17 @@ void Store::open(storage::Engine& engine) {
   all_is_new_ = true;
 }
 
+std::uint64_t Store::bytes() const {
+  if (bytes_) return *bytes_;
+  std::uint64_t sum = 0;
+  for (const storage::Table in : {table::records, table::entries}) {
+    scan(*engine_, in, {}, [&](std::string_view key, std::string_view value) {
+      if (is_counted(in, key)) sum += key.size() + value.size();
+    });
+  }
+  return bytes_.emplace(sum);
+}
+
 std::string Store::key_of(Row row, std::string_view name) {
   return static_cast<char>(row) + std::string(name);
 }
@@ -131,6 +148,10 @@ void Store::write(storage::Table table, std::string key, const std::optional<Byt
   if (std::string row; (table != table::records || may_have(key)) && txn_->get(table, key, row))
     before = Bytes::adopt(std::move(row));
   if (before == value) return;
+  if (bytes_ && is_counted(table, key)) {
+    if (before) *bytes_ -= key.size() + before->size();
+    if (value) *bytes_ += key.size() + value->size();
+  }
   if (before) state.rows.remove(element(table, key, before->view()));
   if (value) state.rows.add(element(table, key, value->view()));
   value ? txn_->put(table, key, *value) : txn_->erase(table, key);

@@ -101,6 +101,7 @@ class Store {
   }
   void erase(Row row, std::string_view name) { write(table::records, key_of(row, name), std::nullopt); }
 
+  [[nodiscard]] std::uint64_t bytes() const;
   [[nodiscard]] std::optional<Entry> entry(std::string_view key) const;
   std::uint64_t entries(std::string_view prefix, const std::function<void(Entry&&)>& visit) const;
   bool step(Walk& walk, std::size_t bytes, const std::function<void(Entry&&)>& visit) const;
@@ -158,6 +159,7 @@ class Store {
   // Of the batch.
   std::vector<Topic> news_;
   bool all_is_new_ = false;
+  mutable std::optional<std::uint64_t> bytes_;  // counted once somebody has asked
 };
 
 }  // namespace quorate::models::consul

@@ -7,6 +7,7 @@
 
 #include "cluster/names.h"
 #include "config/config.h"
+#include "config/declared_settings.h"
 #include "config/keyspace_text.h"
 #include "config/reachable.h"
 #include "config/section.h"
@@ -43,9 +44,9 @@ void read_consul_dns(Section& section, Consul& consul) {
 
 void read_consul_checks(Section& section, Consul& consul) {
   consul.check_targets = section.texts("targets");
-  consul.check_ca = section.text("ca", "");
-  consul.check_certificate = section.text("certificate", "");
-  consul.check_key = section.text("key", "");
+  consul.check_ca = section.file("ca");
+  consul.check_certificate = section.file("certificate");
+  consul.check_key = section.file("key");
   if (consul.check_certificate.empty() != consul.check_key.empty())
     section.missing(consul.check_key.empty() ? "key" : "certificate",
                     "certificate and key must both be named");
@@ -65,7 +66,7 @@ void read_consul_table(Section& section, const Keyspace& keyspace, Consul& consu
       consul.node_meta[name] = table->text(name, "");
     }
   }
-  consul.services = section.texts("services");
+  consul.services = section.files("services");
   consul.kv_max_value_size =
       section.bytes("kv_max_value_size", consul.kv_max_value_size, 1024, largest_request_bytes / 4);
   if (consul.kv_max_value_size > keyspace.max_request_bytes && section.find("kv_max_value_size") != nullptr)
@@ -83,20 +84,48 @@ void read_consul_table(Section& section, const Keyspace& keyspace, Consul& consu
   section.finish();
 }
 
+template <auto... Fields>
+void copy_consul(const Keyspace& from, Keyspace& to) {
+  Consul consul = *to.consul;
+  ((consul.*Fields = (*from.consul).*Fields), ...);
+  to.consul = std::make_shared<const Consul>(std::move(consul));
+}
+
+// It also bounds kv_max_value_size.
+void copy_consul_request_limits(const Keyspace& from, Keyspace& to) {
+  to.max_request_bytes = from.max_request_bytes;
+  copy_consul<&Consul::kv_max_value_size>(from, to);
+}
+
 }  // namespace
+
+ModelSettings consul_settings() {
+  using enum Applies;
+  return {"consul",
+          with_http2_settings({
+              {"max_request_bytes", reconnect, &copy_consul_request_limits},
+              max_txn_ops_setting,
+              {"consul", restart},
+              {"consul.kv_max_value_size", reconnect, &copy_consul<&Consul::kv_max_value_size>},
+              {"consul.session_ttl_min", reconnect, &copy_consul<&Consul::session_ttl_min>},
+              {"consul.acl", reconnect,
+               &copy_consul<&Consul::acl, &Consul::default_allow, &Consul::initial_management_token,
+                            &Consul::default_token, &Consul::dns_token>},
+              {"consul.dns", reconnect,
+               &copy_consul<&Consul::node_ttl, &Consul::service_ttl, &Consul::only_passing,
+                            &Consul::udp_answer_limit, &Consul::enable_truncate>},
+              {"consul.checks", reconnect,
+               &copy_consul<&Consul::check_targets, &Consul::check_ca, &Consul::check_certificate,
+                            &Consul::check_key>},
+              {"consul.services", reload, &copy_consul<&Consul::services>},
+              {"consul.node_meta", reload, &copy_consul<&Consul::node_meta>},
+          }),
+          [](const Keyspace& keyspace) { return keyspace.consul->services; }};
+}
 
 std::shared_ptr<const Consul> read_consul(Section& section, const Keyspace& keyspace) {
   auto table = section.table("consul");
-  if (keyspace.model != "consul") {
-    if (table) section.fail(*section.find("consul"), "consul", "is for keyspaces whose model is \"consul\"");
-    return nullptr;
-  }
-  for (const char* key :
-       {"quota", "compaction_period", "compaction_revisions", "audit_period", "audit_at_start", "auth_token",
-        "auth_token_ttl", "bcrypt_cost", "progress_interval", "gateway"}) {
-    if (const auto* node = section.raw().get(key))
-      section.fail(*node, key, "is for keyspaces whose model is \"etcd\"");
-  }
+  if (keyspace.model != "consul") return nullptr;
   auto consul = std::make_shared<Consul>();
   if (table) read_consul_table(*table, keyspace, *consul);
   consul->kv_max_value_size = std::min(consul->kv_max_value_size, keyspace.max_request_bytes);

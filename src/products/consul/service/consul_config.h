@@ -16,6 +16,7 @@ namespace quorate::server {
 
 class Section;
 struct Keyspace;
+struct ModelSettings;
 struct Pooling;
 
 struct Consul {
@@ -47,6 +48,8 @@ struct Consul {
 
   std::uint16_t dns_port = 0;  // DNS is also served there, at each host of the keyspace's `listen`
 };
+
+[[nodiscard]] ModelSettings consul_settings();
 
 // Of the table of a keyspace whose other settings have been read. Null if it has another model.
 [[nodiscard]] std::shared_ptr<const Consul> read_consul(Section& section, const Keyspace& keyspace);

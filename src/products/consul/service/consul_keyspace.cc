@@ -6,15 +6,18 @@
 #include <spdlog/spdlog.h>
 
 #include "consul/api/definitions.h"
+#include "consul/api/files/service_files.h"
 #include "consul/api/port.h"
 #include "consul/service/consul_checks.h"
 #include "consul/service/consul_config.h"
+#include "consul/service/consul_growth.h"
 #include "consul/service/consul_links.h"
 #include "consul/service/consul_pool_calls.h"
 #include "consul/service/consul_presence.h"
 #include "consul/service/consul_servers.h"
 #include "consul/service/consul_verdicts.h"
 #include "consul/xds/ads.h"
+#include "core/codec.h"
 #include "etcd/api/metrics.h"
 #include "replica/state_inspection.h"
 #include "server/far/far_keyspace.h"
@@ -22,6 +25,7 @@
 #include "server/metrics.h"
 #include "server/pool/door.h"
 #include "server/proof/pages.h"
+#include "server/space_watch.h"
 #include "storage/backup.h"
 
 namespace quorate::server {
@@ -196,7 +200,7 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
     for (const auto& step :
          {presence_.read_files([this](const auto& definition) { return accepts(definition); }),
           listen_for_dns(*dns_, served_.config)}) {
-      if (!step && !served_.keyspace.seated()) return step;
+      if (!step && !served_.keyspace.seated() && !served_.reopened) return step;
       if (!step)
         spdlog::error("keyspace {}: {}; this node goes on without that", served_.config.name, step.error());
     }
@@ -236,6 +240,10 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
   }
 
   void propose(Bytes command, replica::Done done) override {
+    if (std::string why = why_no_room(served_, [this] { return model().bytes(); });
+        !why.empty() && consul_command_adds_data(command))
+      return done(
+          codec::encode(models::consul::Result{models::consul::Fault::refused, std::move(why), false}));
     served_.keyspace.propose(std::move(command), std::move(done));
   }
   void read(replicated_log::ReadMode mode, replica::ReadDone done) override {
@@ -323,6 +331,12 @@ std::string consul_objection(const Keyspace& config) {
     return "consul.checks.targets: " + targets.error();
   if (dns_addresses(config).empty()) return {};
   return api::dns::Server::objection({.domain = consul.domain, .datacenter = consul.datacenter});
+}
+
+std::string consul_files_objection(const Keyspace& config) {
+  if (std::string why = consul_objection(config); !why.empty()) return why;
+  const auto definitions = api::files::read_service_files(config.consul->services);
+  return definitions ? "" : definitions.error();
 }
 
 std::expected<void, std::string> listen_for_dns(api::dns::Server& server, const Keyspace& config) {

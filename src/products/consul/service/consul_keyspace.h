@@ -13,6 +13,7 @@ namespace quorate::server {
 
 // Why no agent could run with these settings; empty if one can.
 [[nodiscard]] std::string consul_objection(const Keyspace& config);
+[[nodiscard]] std::string consul_files_objection(const Keyspace& config);  // its service files too
 [[nodiscard]] std::expected<void, std::string> listen_for_dns(api::dns::Server& server,
                                                               const Keyspace& config);
 

@@ -66,6 +66,8 @@ class ConsulSubject final : public LogSubject<consul::ConsulModel> {
 
   void describe(dashboard::Replica& replica) override {
     const consul::Catalog& catalog = model().catalog();
+    replica.quota = served_.config.quota;
+    if (replica.quota != 0) replica.bytes = model().bytes();
     replica.facts = {{"services", std::to_string(catalog.offers().size())},
                      {"instances", std::to_string(catalog.instance_count())},
                      {"sessions", std::to_string(model().directory().sessions.size())}};

@@ -6,7 +6,9 @@
 
 #include "config/client_limits.h"
 #include "etcd/model/extension.h"
+#include "etcd/model/users.h"
 #include "http/transport.h"
+#include "observatory/certificates.h"
 #include "registry/registry.h"
 #include "server/metrics.h"
 
@@ -60,6 +62,12 @@ std::expected<std::shared_ptr<const api::etcd::Jwt>, std::string> open_jwt(const
 
 }  // namespace
 
+std::string etcd_objection(const Keyspace& keyspace) {
+  if (!keyspace.jwt) return {};
+  const auto jwt = open_jwt(*keyspace.jwt);
+  return jwt ? "" : "tokens of users: " + jwt.error();
+}
+
 EtcdKeyspace::EtcdKeyspace(const Served& served)
     : node_(served.node),
       keyspace_(served.keyspace),
@@ -68,6 +76,7 @@ EtcdKeyspace::EtcdKeyspace(const Served& served)
       admin_(served.admin),
       pool_(served.pool),
       managed_(served.managed),
+      reopened_(served.reopened),
       limits_(limits_of(config_, served.answer_bytes, served.descriptors)),
       sharding_(Sharding::create(served)),
       upkeep_(served.io(), *this,
@@ -90,7 +99,7 @@ EtcdKeyspace::~EtcdKeyspace() {
 }
 
 std::expected<void, std::string> EtcdKeyspace::listen() {
-  if (config_.audit_at_start) {
+  if (config_.audit_at_start && !reopened_) {
     if (!model().begin_audit()()) {
       return std::unexpected(
           "keyspace '" + config_.name +
@@ -138,6 +147,20 @@ void EtcdKeyspace::damaged(const std::string& what) {
   spdlog::critical("keyspace {}: the state is damaged: {}", config_.name, what);
   if (auto alarm = model().diverged(keyspace_.self()))
     keyspace_.propose(std::move(*alarm), [](const replica::Outcome<Bytes>&) {});
+}
+
+// Whoever raises the quota wants the writes to go on. A member that still has no room raises its alarm again.
+void EtcdKeyspace::quota_changed() {
+  if (!has_room(0)) return;
+  for (const models::etcd::Alarm& alarm : model().alarms()) {
+    if (alarm.type != etcdserverpb::NOSPACE) continue;
+    etcdserverpb::AlarmRequest request;
+    request.set_action(etcdserverpb::AlarmRequest::DEACTIVATE);
+    request.set_alarm(etcdserverpb::NOSPACE);
+    request.set_memberid(alarm.member.value);
+    const Bytes command = models::etcd::command(models::etcd::Op::alarm, request.SerializeAsString());
+    keyspace_.propose(models::etcd::own(model().users(), command), [](const replica::Outcome<Bytes>&) {});
+  }
 }
 
 void EtcdKeyspace::shutdown(std::function<void()> done) {
@@ -198,6 +221,9 @@ void EtcdKeyspace::set_protocol(const std::string& keyspace, const std::string& 
       });
 }
 
-void EtcdKeyspace::write_metrics(std::string& out) const { write_node_metrics(out, node_, keyspace_, pool_); }
+void EtcdKeyspace::write_metrics(std::string& out) const {
+  write_node_metrics(out, node_, keyspace_, pool_);
+  write_certificate_metrics(out, node_config_, config_);
+}
 
 }  // namespace quorate::server

@@ -21,6 +21,8 @@
 
 namespace quorate::server {
 
+[[nodiscard]] std::string etcd_objection(const Keyspace& keyspace);  // see DataModel::objection
+
 class EtcdKeyspace final : public Service, private api::etcd::Backend {
  public:
   explicit EtcdKeyspace(const Served& served);
@@ -29,6 +31,7 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
   [[nodiscard]] std::expected<void, std::string> listen() override;
   void start(std::function<void()> ready) override;
   void shutdown(std::function<void()> done) override;
+  void quota_changed() override;
   [[nodiscard]] runtime::Keyspace& keyspace() override { return keyspace_; }
 
  private:
@@ -122,6 +125,7 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
   api::etcd::PoolAdmin* admin_;
   const cluster::Pool* pool_;
   std::function<bool()> managed_;
+  const bool reopened_;
   const http::Limits limits_;
   std::unique_ptr<Sharding> sharding_;
   api::etcd::Upkeep upkeep_;

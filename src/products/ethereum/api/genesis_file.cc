@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <boost/json/parse.hpp>
+#include <boost/json/stream_parser.hpp>
 
 #include "ethereum/api/given.h"
 
@@ -121,19 +121,42 @@ model::Genesis read_genesis(const Given& file) {
   return genesis;
 }
 
+std::string line_note(std::string_view text, std::size_t offset) {
+  return " (line " + std::to_string(std::ranges::count(text.substr(0, offset), '\n') + 1) + ")";
+}
+
+// A message begins with the path of its field, such as config.chainId. The parser keeps no positions, so the
+// path's keys are searched for in turn. For a field that is missing, that gives the line of its parent.
+std::string line_of_field(std::string_view text, std::string_view message) {
+  std::string_view path = message.substr(0, message.find(' '));
+  std::size_t found = std::string_view::npos;
+  while (!path.empty()) {
+    const std::size_t end = std::min(path.find('.'), path.size());
+    const std::string key = '"' + std::string(path.substr(0, std::min(end, path.find('[')))) + '"';
+    const std::size_t at = text.find(key, found == std::string_view::npos ? 0 : found + 1);
+    if (at == std::string_view::npos) break;
+    found = at;
+    path.remove_prefix(std::min(end + 1, path.size()));
+  }
+  return found == std::string_view::npos ? "" : line_note(text, found);
+}
+
 }  // namespace
 
 std::expected<model::Genesis, std::string> parse_genesis(std::string_view text) try {
   if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
   if (text.starts_with("\xff\xfe")) return std::unexpected("the file is in UTF-16; save it as UTF-8");
   boost::json::error_code error;
-  const boost::json::value file = boost::json::parse(text, error);
-  if (error) return std::unexpected("the file is no JSON: " + error.message());
+  boost::json::stream_parser parser;
+  const std::size_t parsed = parser.write(text.data(), text.size(), error);
+  if (!error) parser.finish(error);
+  if (error) return std::unexpected("the file is no JSON: " + error.message() + line_note(text, parsed));
+  const boost::json::value file = parser.release();
   model::Genesis genesis = read_genesis({&file, ""});
   if (std::string flaw = genesis.flaw(); !flaw.empty()) return std::unexpected(std::move(flaw));
   return genesis;
 } catch (const Error& error) {
-  return std::unexpected(error.message);
+  return std::unexpected(error.message + line_of_field(text, error.message));
 }
 
 }  // namespace quorate::api::ethereum

@@ -6,6 +6,7 @@
 #include "ethereum/ledger/participant.h"
 #include "ethereum/ledger/stakes.h"
 #include "ethereum/service/front.h"
+#include "server/space_watch.h"
 
 namespace quorate::server {
 namespace {
@@ -39,7 +40,9 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
   std::string obstacle() const override { return participant_.obstacle(); }
   std::uint64_t next_timestamp() const override { return books().head()->header.timestamp; }
   void submit(const Bytes& raw, rpc::Reply reply) override {
-    reply(rpc::answer_to(participant_.submit(raw), books()));
+    const std::string why = why_no_room(premises_, [this] { return participant_.state().bytes_in_use(); });
+    reply(why.empty() ? rpc::answer_to(participant_.submit(raw), books())
+                      : rpc::failure(rpc::Error::refused, why));
   }
   void read(replica::ReadDone done) override { done(Index()); }
 
@@ -82,6 +85,8 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
     if (participant_.charter().power() != ledger::Power::work)
       replica.quorum = static_cast<std::uint32_t>(2 * replica.seats.size() / 3 + 1);
     replica.byzantine = true;
+    replica.bytes = participant_.state().bytes_in_use();
+    replica.quota = premises_.config.quota;
     replica.committed = replica.applied = participant_.books().settled();
     replica.rejoining = now.catching_up;
     if (now.alarm) replica.alarms.emplace_back("REORGANISED");

@@ -9,6 +9,7 @@ namespace quorate::server {
 
 class Section;
 struct Keyspace;
+struct ModelSettings;
 
 struct Ethereum {
   std::string genesis;       // a file; empty: that of the other members
@@ -20,6 +21,8 @@ struct Ethereum {
   std::uint64_t hash_rate = 0;    // 0: no bound
   std::uint64_t keep_blocks = 0;  // 0: all
 };
+
+[[nodiscard]] ModelSettings ethereum_settings();
 
 // Of the table of a keyspace whose other settings have been read. Null if it has another model.
 [[nodiscard]] std::shared_ptr<const Ethereum> read_ethereum(Section& section, const Keyspace& keyspace);

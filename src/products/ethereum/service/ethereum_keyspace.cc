@@ -8,8 +8,10 @@
 #include "ethereum/service/front.h"
 #include "replica/state_inspection.h"
 #include "server/far/far_keyspace.h"
+#include "server/logless.h"
 #include "server/metrics.h"
 #include "server/proof/pages.h"
+#include "server/space_watch.h"
 
 namespace quorate::server {
 namespace {
@@ -68,7 +70,10 @@ class EthereumKeyspace final : public Service, private rpc::Backend {
     auto own = own_genesis(served_.config);
     if (!own) return std::unexpected("keyspace '" + served_.config.name + "': " + own.error());
     genesis_ = *std::move(own);
-    front_.listeners().show(ledger_subject(model_));
+    front_.listeners().show(ledger_subject(model_, [this](dashboard::Replica& replica) {
+      replica.bytes = served_.keyspace.engine().bytes_in_use();
+      replica.quota = served_.config.quota;
+    }));
     return front_.listen();
   }
 
@@ -90,7 +95,10 @@ class EthereumKeyspace final : public Service, private rpc::Backend {
   models::ethereum::Intake& intake() override { return intake_; }
   std::string obstacle() const override { return sequencer_.obstacle(); }
   std::uint64_t next_timestamp() const override { return sequencer_.next_timestamp(); }
-  void submit(const Bytes& raw, rpc::Reply reply) override { sequencer_.submit(raw, std::move(reply)); }
+  void submit(const Bytes& raw, rpc::Reply reply) override {
+    const std::string why = why_no_room(served_, [this] { return served_.keyspace.engine().bytes_in_use(); });
+    why.empty() ? sequencer_.submit(raw, std::move(reply)) : reply(rpc::failure(rpc::Error::refused, why));
+  }
   void read(replica::ReadDone done) override {
     served_.keyspace.read(replicated_log::ReadMode::lease, std::move(done));
   }
@@ -140,6 +148,13 @@ class EthereumKeyspace final : public Service, private rpc::Backend {
 
 std::unique_ptr<models::Model> make_ethereum_model(std::uint64_t) {
   return std::make_unique<models::ethereum::EthereumModel>();
+}
+
+// A chain reads its genesis when its group is made.
+std::string genesis_objection(const Keyspace& keyspace) {
+  if (stands_alone(keyspace)) return {};
+  const auto own = own_genesis(keyspace);
+  return own ? "" : own.error();
 }
 
 std::string ethereum_objection(const Keyspace& keyspace) {

@@ -7,6 +7,7 @@
 namespace quorate::server {
 
 [[nodiscard]] std::unique_ptr<models::Model> make_ethereum_model(std::uint64_t answer_bytes);
+[[nodiscard]] std::string genesis_objection(const Keyspace& keyspace);  // see DataModel::objection
 // Why a new keyspace of a pool would never serve, since its settings are for good. Empty: it would.
 [[nodiscard]] std::string ethereum_objection(const Keyspace& keyspace);
 [[nodiscard]] std::unique_ptr<Service> serve_ethereum(const Served& served);

@@ -46,7 +46,7 @@ class Port final : public http::Handler {
   };
 
   Backend& backend;
-  const Settings settings;
+  Settings settings;
   const http::Clock::time_point begun = http::Clock::now();
   Counts counts;
   std::map<std::uint64_t, const Conversation*> conversations;  // by id

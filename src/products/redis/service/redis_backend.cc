@@ -5,6 +5,7 @@
 
 #include "consul/service/consul_servers.h"
 #include "replica/state_inspection.h"
+#include "server/space_watch.h"
 
 namespace quorate::server {
 namespace {
@@ -16,7 +17,9 @@ constexpr std::size_t most_long_redis_reads = 1024;
 }  // namespace
 
 void RedisLogBackend::write(models::redis::Batch batch, Answered done) {
-  if (served_.node.low_on_space()) batch.quota = 1;  // only what makes room goes through
+  // The model checks the quota itself, request by request. With a quota of 1 only what makes room goes
+  // through.
+  if (!why_no_room(served_, [] { return 0U; }).empty()) batch.quota = 1;
   served_.keyspace.propose(models::redis::encode(models::redis::Command(std::move(batch))),
                            [done = std::move(done)](const replica::Outcome<Bytes>& outcome) mutable {
                              outcome ? done(models::redis::decode_result(*outcome))

@@ -1,6 +1,7 @@
 #include "redis/service/redis_config.h"
 
 #include "config/config.h"
+#include "config/declared_settings.h"
 #include "config/section.h"
 
 namespace quorate::server {
@@ -10,7 +11,7 @@ Redis read_redis(Section& of_keyspace) {
   Redis redis;
   auto section = of_keyspace.table("redis");
   if (!section) return redis;
-  redis.password_file = section->text("password_file", "");
+  redis.password_file = section->file("password_file");
   if (section->find("password_file") != nullptr && redis.password_file.empty())
     section->fail(*section->find("password_file"), "password_file", "must name a file");
   if (const auto* node = section->raw().get("requirepass"))
@@ -24,21 +25,14 @@ Redis read_redis(Section& of_keyspace) {
 
 }  // namespace
 
-void check_redis(Section& section, const Keyspace& keyspace) {
-  if (keyspace.model != "redis") {
-    if (const auto* node = section.find("redis"))
-      section.fail(*node, "redis", "is for keyspaces whose model is \"redis\"");
-    return;
-  }
-  for (const char* key :
-       {"compaction_period", "compaction_revisions", "audit_period", "audit_at_start", "auth_token",
-        "auth_token_ttl", "bcrypt_cost", "progress_interval", "gateway", "max_txn_ops",
-        "max_concurrent_streams", "ping_min_time", "ping_interval", "ping_timeout"}) {
-    if (const auto* node = section.raw().get(key))
-      section.fail(*node, key, "is not for keyspaces whose model is \"redis\"");
-  }
-  read_redis(section);
+// redis_of() reads the keyspace's table, so no field has to be copied.
+ModelSettings redis_settings() {
+  return {"redis",
+          {max_request_bytes_setting, {"redis", Applies::reconnect, &copy_fields<>}},
+          [](const Keyspace& keyspace) { return std::vector{redis_of(keyspace).password_file}; }};
 }
+
+void check_redis(Section& section) { read_redis(section); }
 
 Redis redis_of(const Keyspace& keyspace) {
   const toml::table table = toml::parse(keyspace.table);

@@ -10,6 +10,7 @@ namespace quorate::server {
 
 class Section;
 struct Keyspace;
+struct ModelSettings;
 
 struct Redis {
   // Not the password itself: a pool tells everybody the settings of its keyspaces.
@@ -18,8 +19,9 @@ struct Redis {
   Duration timeout = 24h;  // of an idle connection; its client may be gone without a word
 };
 
-// Of the table of a keyspace whose other settings have been read.
-void check_redis(Section& section, const Keyspace& keyspace);
+[[nodiscard]] ModelSettings redis_settings();
+
+void check_redis(Section& section);                      // of a [[keyspace]]
 [[nodiscard]] Redis redis_of(const Keyspace& keyspace);  // whose table was checked
 
 }  // namespace quorate::server

@@ -18,12 +18,14 @@ namespace {
 // The first line of the file. An editor may have put a BOM in front, and CRLF behind.
 std::expected<std::string, std::string> redis_password_in(const std::string& file) {
   if (file.empty()) return "";
+  const std::string head = "redis.password_file: " + one_line(file);
   std::string line;
   if (std::ifstream in(file); !in || (!std::getline(in, line) && !in.eof()))
-    return std::unexpected("can not be read");
+    return std::unexpected(head + " can not be read");
   if (line.starts_with("\xef\xbb\xbf")) line.erase(0, 3);
   if (line.ends_with('\r')) line.pop_back();
-  if (line.empty() || line.size() > 512) return std::unexpected("must have 1 to 512 bytes in its first line");
+  if (line.empty() || line.size() > 512)
+    return std::unexpected(head + " must have 1 to 512 bytes in its first line");
   return line;
 }
 
@@ -53,10 +55,7 @@ class RedisKeyspace final : public Service {
     const Keyspace& config = served_.config;
     const Redis redis = redis_of(config);
     auto password = redis_password_in(redis.password_file);
-    if (!password) {
-      return std::unexpected("keyspace '" + config.name + "': redis.password_file: " +
-                             one_line(redis.password_file) + " " + password.error());
-    }
+    if (!password) return std::unexpected("keyspace '" + config.name + "': " + password.error());
     port_.emplace(*backend_, api::redis::Settings{
                                  std::move(*password), static_cast<std::uint32_t>(config.max_request_bytes),
                                  config.quota, config.listen.front().port, serves_ != nullptr});
@@ -87,6 +86,7 @@ class RedisKeyspace final : public Service {
     alive_.reset();
     listeners_.shutdown(std::move(done));
   }
+  void quota_changed() override { port_->settings.quota = served_.config.quota; }
   runtime::Keyspace& keyspace() override { return served_.keyspace; }
 
  private:
@@ -124,6 +124,11 @@ class RedisKeyspace final : public Service {
 
 std::unique_ptr<models::Model> make_redis_model(std::uint64_t) {
   return std::make_unique<models::redis::RedisModel>();
+}
+
+std::string redis_objection(const Keyspace& keyspace) {
+  const auto password = redis_password_in(redis_of(keyspace).password_file);
+  return password ? "" : password.error();
 }
 
 std::unique_ptr<Service> serve_redis(const Served& served) {

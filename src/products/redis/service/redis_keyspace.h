@@ -15,6 +15,7 @@ namespace quorate::server {
 
 [[nodiscard]] std::unique_ptr<models::Model> make_redis_model(std::uint64_t answer_bytes);
 [[nodiscard]] std::unique_ptr<Service> serve_redis(const Served& served);
+[[nodiscard]] std::string redis_objection(const Keyspace& keyspace);  // see DataModel::objection
 // With values that merge. It is ready when `serves` says so, whether its log has a leader or not.
 using MakeRedisBackend = std::function<std::unique_ptr<api::redis::Backend>(const Served& lasting)>;
 using MakeRedisSubject = std::function<SubjectPtr(const Served& lasting, api::redis::Port& port)>;

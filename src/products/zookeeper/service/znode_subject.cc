@@ -47,6 +47,7 @@ class ZnodeSubject final : public LogSubject<znode::ZnodeModel> {
   void describe(dashboard::Replica& replica) override {
     const znode::Statistics now = model().statistics();
     replica.bytes = now.data_bytes;
+    replica.quota = served_.config.quota;
     replica.facts = {{"znodes", std::to_string(now.nodes)},
                      {"ephemerals", std::to_string(now.ephemerals)},
                      {"sessions", std::to_string(now.sessions)}};

@@ -28,6 +28,7 @@ class ZooEnsemble {
   explicit ZooEnsemble(const Served& served);
 
   void start();
+  void stop() { alive_.reset(); }
   void look_soon();  // the leader changed
   // `reconfig`, or a request about the protocol or a backup. `done` gets the answer for the client.
   void administer(models::znode::Request request, replica::Done done);

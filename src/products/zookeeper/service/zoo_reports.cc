@@ -75,6 +75,7 @@ void write_request_times(std::string& out, const api::zookeeper::Counts& counts)
 http::Access::Rules page_rules(const Served& served) {
   return {.origins = served.config.cors,
           .names = served.node_config.peer_urls,
+          .hosts = served.config.hosts,
           .setting = "admin.cors of zoo.cfg, or in keyspace.cors"};
 }
 

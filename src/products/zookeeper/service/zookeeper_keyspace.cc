@@ -6,6 +6,8 @@
 #include <spdlog/spdlog.h>
 
 #include "server/metrics.h"
+#include "server/space_watch.h"
+#include "zookeeper/service/zoo_growth.h"
 
 namespace quorate::server {
 namespace {
@@ -129,7 +131,25 @@ void ZookeeperKeyspace::start(std::function<void()> ready) {
 
 void ZookeeperKeyspace::shutdown(std::function<void()> done) {
   if (audit_) audit_->stopping();
-  listeners_.shutdown(std::move(done));
+  listeners_.shutdown([this, done = std::move(done)] {
+    ensemble_.stop();
+    done();
+  });
+}
+
+// The statistics look at every connection, so they are taken once for each state and not for each request.
+std::uint64_t ZookeeperKeyspace::data_bytes() {
+  if (counted_.zxid != model().zxid()) counted_ = model().statistics();
+  return counted_.data_bytes;
+}
+
+// The refusal has no zxid. The present one could be lower than that of an answer in front of it.
+void ZookeeperKeyspace::propose(Bytes command, replica::Done done, std::uint64_t stream) {
+  if (audit_) done = audit_->recording(command, std::move(done));
+  const auto used = [this] { return data_bytes(); };
+  if (!why_no_room(served_, used).empty() && znode_command_adds_data(command, served_.keyspace.engine()))
+    return done(models::znode::make_answer(0, models::znode::Error::quota_exceeded));
+  served_.keyspace.propose(std::move(command), std::move(done), stream);
 }
 
 // ZooKeeper waits as long, so that an election changes no mode. A server that has not replayed or mended

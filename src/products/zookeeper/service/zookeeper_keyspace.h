@@ -36,10 +36,7 @@ class ZookeeperKeyspace final : public Service, private api::zookeeper::Backend 
     ensemble_.administer(std::move(request), std::move(done));
   }
   [[nodiscard]] std::string servers() const override { return ensemble_.text(); }
-  void propose(Bytes command, replica::Done done, std::uint64_t stream) override {
-    if (audit_) done = audit_->recording(command, std::move(done));
-    served_.keyspace.propose(std::move(command), std::move(done), stream);
-  }
+  void propose(Bytes command, replica::Done done, std::uint64_t stream) override;
   void read(replicated_log::ReadMode mode, replica::ReadDone done) override {
     served_.keyspace.read(mode, std::move(done));
   }
@@ -56,6 +53,7 @@ class ZookeeperKeyspace final : public Service, private api::zookeeper::Backend 
   bool serve_log(http::Exchange& exchange) override {
     return serve_log_page(served_.keyspace, exchange) || serve_place_page(served_.keyspace, exchange);
   }
+  [[nodiscard]] std::uint64_t data_bytes();
   [[nodiscard]] std::expected<void, std::string> open_audit();
   [[nodiscard]] std::expected<void, std::string> open_ports();
 
@@ -69,6 +67,7 @@ class ZookeeperKeyspace final : public Service, private api::zookeeper::Backend 
   std::uint64_t leader_changes_ = 0;
   std::optional<std::chrono::steady_clock::time_point> leaderless_since_;
   std::optional<api::zookeeper::Audit> audit_;
+  models::znode::Statistics counted_{.zxid = -1};  // see data_bytes()
 };
 
 }  // namespace quorate::server

@@ -10,8 +10,6 @@ ShardConfig read_shards(Section& section, const Keyspace& keyspace) {
   ShardConfig config;
   for (const char* key : {"shards", "shard_size", "shard_load", "shard_replicas"}) {
     const auto* given = section.find(key);
-    if (given != nullptr && keyspace.model != "etcd")
-      section.fail(*given, key, "is for keyspaces whose model is \"etcd\"");
     if (given != nullptr && keyspace.verifiable)
       section.fail(*given, key, "is not for a verifiable keyspace, which has one log");
   }
