@@ -7,6 +7,7 @@
 
 #include "core/codec.h"
 #include "core/id_text.h"
+#include "node/prepared_state.h"
 
 namespace quorate::node {
 namespace {
@@ -131,6 +132,11 @@ Keyspace& Node::make(KeyspaceConfig config, Found::State state, Recovered log) {
 
   tap_->recovered(id, log, replica::State::read_applied(*state.live).index);
   const Lane::Visit visit(config.stays_home ? lanes_.home() : lanes_.emptiest());
+  if (auto start = begin_log_after_state(config, *state.live, log); !start) {
+    halt("keyspace '" + config.name + "': its restored state can not be written: " + start.error());
+  } else if (!start->empty()) {
+    persist(id, Ticket(), *std::move(start));
+  }
   auto made = std::make_unique<Keyspace>(*this, std::move(config), std::move(state.home),
                                          std::move(state.live), std::move(log));
   Keyspace& keyspace = *made;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/beginning.h"
+#include "node/stateful.h"
 #include "replica/state.h"
 #include "replica/state_inspection.h"
 #include "runtime/holdings.h"
@@ -85,10 +86,12 @@ std::expected<Restored, std::string> fill(storage::Engine& engine, const Restore
   if (config.fill) return config.fill(engine);
   Filling filling(engine);
   replica::StateInspection inspection(config.model()->inspection());
+  std::uint64_t bytes = 0;
   auto read = storage::read_backup(config.backup,
                                    [&](storage::Table table, std::string_view key, std::string_view value) {
                                      inspection.row(table, key, value);
                                      filling.row(table, key, value);
+                                     if (config.progress) config.progress(bytes += key.size() + value.size());
                                    });
   if (!read) return std::unexpected(read.error());
   const auto flaw = inspection.verdict();
@@ -142,6 +145,17 @@ Beginning beginning_of(const RestoreConfig& config, const SnapshotMeta& state) {
     writes.emplace_back(PutRecord{replica::generation_key, codec::encode(record)});
   }
   return {state, std::move(writes), config.seat};
+}
+
+// The log of a keyspace that stands alone begins empty. It notes what was restored, because the cluster's id
+// depends on that also where the keyspaces are restored one by one.
+Beginning beginning_alone(const RestoreConfig& config, std::uint64_t rows) {
+  const std::string protocol(config.runs->name);
+  const SnapshotMeta state{{}, {}, {}, Bytes::adopt(std::to_string(rows))};
+  const replica::GenerationRecord generation{{0, protocol, {}}, {}};
+  return {state,
+          {SnapshotTaken{state}, PutRecord{node::Stateful::protocol_key, Bytes::copy(protocol)},
+           PutRecord{replica::generation_key, codec::encode(generation)}}};
 }
 
 // The keyspaces that earlier restores gave the same node, if it never started and lacks the new ones. Else
@@ -220,6 +234,13 @@ std::expected<Restored, std::string> make(const fs::path& part, std::span<const 
                                           Beginnings all) {
   Restored restored;
   for (const auto& config : keyspaces) {
+    if (config.stands_alone) {
+      const auto rows = make_companion((part / "state" / state_of(config)).string(), config);
+      if (!rows) return std::unexpected(rows.error());
+      all[config.keyspace] = beginning_alone(config, *rows);
+      restored = {Index(), *rows};
+      continue;
+    }
     const auto state = make_state((part / "state" / state_of(config)).string(), config);
     if (!state) return std::unexpected(state.error());
     all[config.keyspace] = beginning_of(config, state->first);
@@ -275,7 +296,8 @@ Step put_in_place(storage::Disk& disk, std::span<const RestoreConfig> keyspaces,
   if (keyspaces.front().log_directory.empty()) names.emplace_back("log");
   for (const auto& each : keyspaces) {
     names.push_back(fs::path("state") / state_of(each));
-    if (each.fill_companion) names.push_back(fs::path(names.back()) += node::companion_suffix);
+    if (each.fill_companion && !each.stands_alone)
+      names.push_back(fs::path(names.back()) += node::companion_suffix);
   }
   std::error_code error;
   fs::create_directory(directory / "state", error);
@@ -296,6 +318,15 @@ Step put_in_place(storage::Disk& disk, std::span<const RestoreConfig> keyspaces,
 }
 
 }  // namespace
+
+std::expected<Restored, std::string> prepare_state(const std::string& path, const RestoreConfig& config) {
+  const auto state = make_state(path, config);
+  if (!state) return std::unexpected(state.error());
+  if (!config.fill_companion) return state->second;
+  const auto rows = make_companion(path + std::string(node::companion_suffix), config);
+  if (!rows) return std::unexpected(rows.error());
+  return Restored{state->second.index, *rows};
+}
 
 bool restore_unfinished(const std::string& directory) {
   std::error_code ignored;

@@ -50,6 +50,8 @@ struct RestoreConfig {
   std::map<KeyspaceId, std::vector<Write>> groups = {};  // what other groups of the node begin with
   // Makes the state of the keyspace's companion (node/stateful.h), and tells how many rows that has.
   std::function<std::expected<std::uint64_t, std::string>(storage::Engine&)> fill_companion = nullptr;
+  bool stands_alone = false;  // the keyspace has no replicated log, and `fill_companion` makes its only state
+  std::function<void(std::uint64_t)> progress = nullptr;  // is told how many bytes of `backup` have been read
 };
 
 // After an error, or a crash, the directory is not taken by a node until a restore has succeeded. Keyspaces
@@ -58,6 +60,11 @@ struct RestoreConfig {
 // The same for one or more keyspaces, which name the same directories and identity. Tells of the last one.
 [[nodiscard]] std::expected<Restored, std::string> restore_keyspaces(
     std::span<const RestoreConfig> keyspaces);
+
+// Makes only the state at `path`, and that of a companion beside it, for a seat of a running node
+// (node/prepared_state.h).
+[[nodiscard]] std::expected<Restored, std::string> prepare_state(const std::string& path,
+                                                                 const RestoreConfig& config);
 
 [[nodiscard]] bool restore_unfinished(const std::string& directory);
 

@@ -3,8 +3,10 @@
 #include <filesystem>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "cli/data/whole_cluster.h"
+#include "command/progress.h"
 #include "command/text/text.h"
 #include "process/ownership.h"
 #include "server/logless.h"
@@ -15,21 +17,88 @@ namespace quorate::cli {
 namespace {
 
 // A file that release 0.1 took from a damaged member.
-std::string not_whole(const std::string& path, const server::BackupStatus& status) {
+std::string not_whole(const std::string& path, const backup::Status& status) {
   return path + ": it is not whole, for it was taken from a damaged member: " + status.flaw;
 }
 
-// What a command that failed leaves behind `> FILE`.
-server::BackupStatus status_of(const std::string& path, bool checked = true) {
+std::uint64_t size_or_zero(const std::string& path) {
   std::error_code error;
-  if (std::filesystem::file_size(path, error) == 0 && !error)
+  const auto size = std::filesystem::file_size(path, error);
+  return error ? 0 : size;
+}
+
+// What `snapshot status` prints after the columns that etcd's tools have.
+struct StatusField {
+  const char* heading;
+  const char* json_name;
+  const char* field_name;
+  std::string text;
+  std::string json;
+};
+
+std::vector<StatusField> fields_of(const backup::Kind& kind) {
+  std::vector<StatusField> fields{
+      {"MODEL", "model", "Model", kind.model->name, json_string(kind.model->name)}};
+  if (!kind.label) return fields;
+  const backup::Label& label = *kind.label;
+  const std::string position = std::to_string(label.position);
+  const std::string time = backup::utc_text(label.time);
+  fields.insert(
+      fields.end(),
+      {{"PROTOCOL", "protocol", "Protocol", label.protocol, json_string(label.protocol)},
+       {"KEYSPACE", "keyspace", "Keyspace", label.keyspace, json_string(label.keyspace)},
+       {"CLUSTER", "cluster_id", "ClusterID", hex(label.cluster.value), std::to_string(label.cluster.value)},
+       {"POSITION", "position", "Position", position, position},
+       {"TIME", "time", "Time", time, json_string(time)},
+       {"STATE", "may_be_behind", "MayBeBehind", label.may_be_behind ? "may be behind" : "complete",
+        label.may_be_behind ? "true" : "false"}});
+  return fields;
+}
+
+}  // namespace
+
+backup::Status verified_status(const std::string& path, bool checked) {
+  // This is what a command that failed leaves behind `> FILE`.
+  if (std::error_code error; std::filesystem::file_size(path, error) == 0 && !error)
     throw Failure{kIo, path + " is empty: the program that wrote it failed. Take a new snapshot"};
-  auto status = server::backup_status(path, checked);
+  ProgressLine line;
+  auto status = backup::status_of(
+      path, checked, [&line, task = "Checking " + path, total = size_or_zero(path)](std::uint64_t bytes) {
+        line.show(task, bytes, total);
+      });
   if (!status) throw Failure{kIo, status.error()};
   return std::move(*status);
 }
 
-}  // namespace
+void warn_if_behind(const std::string& path, const std::optional<backup::Label>& label) {
+  if (!label || !label->may_be_behind) return;
+  print_warning(fmt::format(
+      "{} was saved without a quorum and may be behind. It reaches to position {}, and lacks any later write",
+      path, label->position));
+}
+
+server::RestoreOptions options_with_progress(const RestoreOptions& options) {
+  struct Shown {
+    ProgressLine line;
+    std::string file;
+    std::string task;
+    std::uint64_t total = 0;
+  };
+  const auto shown = std::make_shared<Shown>();
+  return {.keyspace = options.keyspace,
+          .incomplete = options.incomplete,
+          .passed_revisions = options.bump_revision,
+          .warn = [shown](const std::string& words) { shown->line.clear(), print_warning(words); },
+          .progress =
+              [shown](const std::string& file, std::uint64_t bytes) {
+                if (shown->file != file) {
+                  shown->file = file;
+                  shown->task = "Restoring " + file;
+                  shown->total = size_or_zero(file);
+                }
+                shown->line.show(shown->task, bytes, shown->total);
+              }};
+}
 
 server::Config configuration(const RestoreOptions& options) {
   auto flags = options.flags;
@@ -90,7 +159,7 @@ int restore_snapshot(const Command& command, const CLI::App& app, const RestoreO
   if (std::error_code ignored; std::filesystem::is_directory(options.path, ignored))
     return restore_cluster(command, options);
   const server::Config config = configuration(options);
-  const auto status = status_of(options.path, !options.skip_hash_check);
+  const auto status = verified_status(options.path, !options.skip_hash_check);
   if (!status.flaw.empty() && !options.incomplete)
     throw Failure{kIo, not_whole(options.path, status) + ". Use --incomplete to restore the remaining keys"};
   if (!status.sealed && !options.skip_hash_check)
@@ -100,11 +169,8 @@ int restore_snapshot(const Command& command, const CLI::App& app, const RestoreO
                  "none: --skip-hash-check takes it as it is"};
   const std::int64_t revision = status.revision + options.bump_revision;
   const server::OwnerKeeper owner(config.data, config.log_directory);
-  const auto done = server::restore_node(config, options.path,
-                                         {.keyspace = options.keyspace,
-                                          .incomplete = options.incomplete,
-                                          .passed_revisions = options.bump_revision,
-                                          .warn = print_warning});
+  warn_if_behind(options.path, status.kind.label);
+  const auto done = server::restore_node(config, options.path, options_with_progress(options));
   if (!done) throw Failure{kError, done.error()};
   if (const auto missing = server::unrestored(config); !missing.empty()) print_warning(missing);
   if (command.format() == Format::json) {
@@ -125,29 +191,29 @@ int restore_snapshot(const Command& command, const CLI::App& app, const RestoreO
 }
 
 int snapshot_status(const Command& command, const std::string& path) {
-  const auto status = status_of(path);
+  const auto status = verified_status(path);
   if (!status.flaw.empty()) throw Failure{kIo, not_whole(path, status)};
-  const auto hash = hex(status.hash);
+  std::vector<std::string> headings{"HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE"};
+  std::vector<std::string> cells{hex(status.hash), std::to_string(status.revision),
+                                 std::to_string(status.keys), human_bytes(status.bytes)};
+  std::string as_json =
+      fmt::format(R"({{"hash":{},"revision":{},"totalKey":{},"totalSize":{},"version":{})", status.hash,
+                  status.revision, status.keys, status.bytes, json_string(status.version));
+  std::string as_fields = fmt::format("\"Hash\" : {}\n\"Revision\" : {}\n\"Keys\" : {}\n\"Size\" : {}\n",
+                                      status.hash, status.revision, status.keys, status.bytes);
+  for (const StatusField& field : fields_of(status.kind)) {
+    headings.emplace_back(field.heading);
+    cells.push_back(field.text);
+    as_json += fmt::format(",\"{}\":{}", field.json_name, field.json);
+    as_fields += fmt::format("\"{}\" : {}\n", field.field_name, field.json);
+  }
+  Table table(std::move(headings));
+  table.row(cells);
   switch (command.format()) {
-    case Format::json:
-      print(fmt::format("{{\"hash\":{},\"revision\":{},\"totalKey\":{},\"totalSize\":{},\"version\":{}}}\n",
-                        status.hash, status.revision, status.keys, status.bytes,
-                        json_string(status.version)));
-      break;
-    case Format::table: {
-      Table table({"HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE"});
-      table.row(
-          {hash, std::to_string(status.revision), std::to_string(status.keys), human_bytes(status.bytes)});
-      print(table.str());
-      break;
-    }
-    case Format::fields:
-      print(fmt::format("\"Hash\" : {}\n\"Revision\" : {}\n\"Keys\" : {}\n\"Size\" : {}\n", status.hash,
-                        status.revision, status.keys, status.bytes));
-      break;
-    case Format::simple:
-      print(fmt::format("{}, {}, {}, {}\n", hash, status.revision, status.keys, human_bytes(status.bytes)));
-      break;
+    case Format::json: print(as_json + "}\n"); break;
+    case Format::table: print(table.str()); break;
+    case Format::fields: print(as_fields); break;
+    case Format::simple: print(fmt::format("{}\n", fmt::join(cells, ", "))); break;
   }
   return kOk;
 }

@@ -4,8 +4,10 @@
 
 #include <string>
 
+#include "backup/file.h"
 #include "command/command.h"
 #include "etcd/config/etcd_flags.h"
+#include "server/restore.h"
 
 namespace quorate::cli {
 
@@ -25,6 +27,10 @@ void add_restore_options(CLI::App& app, RestoreOptions& options);
 void add_node_options(CLI::App& app, RestoreOptions& options);
 [[nodiscard]] bool names_node(const CLI::App& app);
 [[nodiscard]] server::Config configuration(const RestoreOptions& options);
+[[nodiscard]] server::RestoreOptions options_with_progress(const RestoreOptions& options);
+// Reads and verifies the whole file, and shows the progress of that. Throws Failure.
+[[nodiscard]] backup::Status verified_status(const std::string& path, bool checked = true);
+void warn_if_behind(const std::string& path, const std::optional<backup::Label>& label);
 int restore_snapshot(const Command& command, const CLI::App& app, const RestoreOptions& options);
 int snapshot_status(const Command& command, const std::string& path);
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "ethereum/service/chain_keyspace.h"
-#include "redis/ring/backup.h"
+#include "redis/ring/charter.h"
 #include "redis/service/gossip_keyspace.h"
 #include "registry/registry.h"
 
@@ -12,11 +12,10 @@ namespace quorate::server {
 std::span<const Logless> logless_protocols() {
   static const std::vector<Logless> all = {
       // One line for each.
-      {"gossip", "redis", 3, &gossip_group, &serve_gossip, &eventual::make_charter_model,
-       &eventual::marks_backup, &eventual::restore},
-      {"pow", "ethereum", 3, &chain_group, &serve_chain},
-      {"pos", "ethereum", 4, &chain_group, &serve_chain},
-      {"dpos", "ethereum", 4, &chain_group, &serve_chain},
+      {"gossip", "redis", 3, &gossip_backup, &gossip_group, &serve_gossip, &eventual::make_charter_model},
+      {"pow", "ethereum", 3, &chain_backup, &chain_group, &serve_chain},
+      {"pos", "ethereum", 4, &chain_backup, &chain_group, &serve_chain},
+      {"dpos", "ethereum", 4, &chain_backup, &chain_group, &serve_chain},
   };
   return all;
 }

@@ -19,16 +19,13 @@ struct Logless {
   const char* name;   // as in `protocol = "NAME"`
   const char* model;  // the one that it serves
   std::size_t nodes;  // that `quorate dev` starts
+  const backup::Format* backup;
   // Checks the settings, `options` too. Both arguments may be gone when the group is made.
   std::expected<node::MakeStateful, std::string> (*group)(const Config& node, const Keyspace& keyspace);
   std::unique_ptr<BareService> (*serve)(const Premises& premises, node::Stateful& group);
   // The model of a small replicated log that holds its members. With one they can change, and a pool can
   // place it. Without, they are the cluster's first members.
   std::unique_ptr<models::Model> (*members)() = nullptr;
-  // Where it has snapshots of its own form: the row that tells one, and how one fills an empty state.
-  // Their table 1 has a row for each key.
-  bool (*marks_backup)(storage::Table table, std::string_view key) = nullptr;
-  std::expected<std::uint64_t, std::string> (*restore)(const std::string& file, storage::Engine&) = nullptr;
 };
 
 [[nodiscard]] std::span<const Logless> logless_protocols();

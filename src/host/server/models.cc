@@ -22,18 +22,18 @@ std::unique_ptr<Service> serve_as(const Served& served) {
 }
 
 constexpr DataModel all_data_models[] = {
-    {"etcd",
+    {"etcd", &etcd_backup,
      [](std::uint64_t answer_bytes) -> std::unique_ptr<models::Model> {
        // Larger answers go out in portions.
        return make_shardable_etcd(std::clamp<std::uint64_t>(answer_bytes / 4, 4U << 20U, 64U << 20U));
      },
      &serve_as<EtcdKeyspace>},
-    {"zookeeper",
+    {"zookeeper", &zookeeper_backup,
      [](std::uint64_t) -> std::unique_ptr<models::Model> { return models::znode::ZnodeModel::create(); },
      &serve_as<ZookeeperKeyspace>},
-    {"consul", &make_consul_model, &serve_consul, true, &start_consul_client},
-    {"redis", &make_redis_model, &serve_redis, false, nullptr, models::redis::tick_interval},
-    {"ethereum", &make_ethereum_model, &serve_ethereum},
+    {"consul", &consul_backup, &make_consul_model, &serve_consul, true, &start_consul_client},
+    {"redis", &redis_backup, &make_redis_model, &serve_redis, false, nullptr, models::redis::tick_interval},
+    {"ethereum", &ethereum_backup, &make_ethereum_model, &serve_ethereum},
 };
 
 }  // namespace

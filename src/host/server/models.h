@@ -17,6 +17,7 @@ namespace quorate::server {
 
 struct DataModel {
   const char* name;
+  const backup::Format* backup;
   std::unique_ptr<models::Model> (*make)(std::uint64_t answer_bytes);  // of one answer, at most
   std::unique_ptr<Service> (*serve)(const Served& served);
   bool lists_nodes = false;  // its service wants to be told how they are

@@ -5,32 +5,22 @@
 #include <filesystem>
 #include <utility>
 
-#include "consul/model/backup.h"
+#include "backup/file.h"
+#include "config/keyspace_text.h"
 #include "etcd/api/password.h"
 #include "etcd/model/alarms.h"
 #include "etcd/model/audit.h"
-#include "etcd/model/etcd_model.h"
 #include "etcd/model/exchange/store_reader.h"
-#include "etcd/model/tables.h"
 #include "etcd/model/users.h"
-#include "ethereum/model/backup.h"
 #include "process/memory_budget.h"
-#include "redis/model/state.h"
 #include "registry/pool.h"
 #include "registry/registry.h"
-#include "replica/state_inspection.h"
 #include "runtime/holdings.h"
 #include "server/foreign_data.h"
 #include "server/logless.h"
 #include "server/models.h"
 #include "server/pool/refounding.h"
 #include "server/pool/setup.h"
-#include "storage/backup.h"
-#include "storage/crc32c.h"
-#include "storage/memory_engine.h"
-#include "storage/posix_disk.h"
-#include "storage/seal.h"
-#include "zookeeper/model/tables.h"
 
 namespace quorate::server {
 namespace {
@@ -46,104 +36,20 @@ std::expected<const Keyspace*, std::string> choose(const Config& config, const s
                          "; there are: " + known);
 }
 
-// A snapshot in etcd's format.
-struct Store {
-  std::unique_ptr<storage::File> file;
-  storage::bolt::Reader reader;
-};
-
-std::expected<Store, std::string> open_store(const std::string& path, std::unique_ptr<storage::File> file) {
-  auto reader = storage::bolt::Reader::open(*file);
-  if (!reader) return std::unexpected(path + ": this is no snapshot: " + reader.error());
-  return Store{std::move(file), std::move(*reader)};
-}
-
-// The first format does not name its model. Every tree of znodes has this row. etcd's model can not have it:
-// all of its keys in that table have another length.
-std::expected<const DataModel*, std::string> model_of_rows(const std::string& file,
-                                                           const Logless** saved_by = nullptr) {
-  const std::string mark = models::znode::child_key("/", "zookeeper");
-  const char* found = "etcd";
-  const auto read =
-      storage::read_backup(file, [&](storage::Table table, std::string_view key, std::string_view) {
-        if (table == models::znode::table::children && key == mark) found = "zookeeper";
-        if (models::consul::is_mark(table, key)) found = "consul";
-        if (table == models::redis::table::meta && key == models::redis::state_key) found = "redis";
-        for (const Logless& protocol : logless_protocols()) {
-          if (protocol.marks_backup == nullptr || !protocol.marks_backup(table, key)) continue;
-          found = protocol.model;
-          if (saved_by != nullptr) *saved_by = &protocol;
-        }
-        if (models::ethereum::is_mark(table, key)) found = "ethereum";
-      });
-  if (!read) return std::unexpected(read.error());
-  return find_data_model(found);
-}
-
-std::expected<const DataModel*, std::string> if_fitting(const DataModel* model, const Keyspace& keyspace,
-                                                        const RestoreOptions& options) {
-  if (keyspace.model != model->name) {
-    return std::unexpected("keyspace '" + keyspace.name + "' has the model " + keyspace.model +
-                           ", and the snapshot has the model " + model->name);
+// Why the file can not become the keyspace; empty if it can. A file of a log fits every protocol that has
+// one.
+std::string misfit(const backup::Kind& kind, const Keyspace& keyspace, const RestoreOptions& options) {
+  if (keyspace.model != kind.model->name) {
+    return "keyspace '" + keyspace.name + "' has the model " + keyspace.model +
+           ", and the snapshot has the model " + kind.model->name;
   }
   if (keyspace.model != "etcd" && (options.incomplete || options.passed_revisions > 0))
-    return std::unexpected("--bump-revision and --incomplete are only for the etcd model");
-  return model;
-}
-
-// What the model says of itself stands in small tables: those are given to a model in memory.
-std::expected<BackupStatus, std::string> first_format_status(const std::string& file) {
-  storage::MemoryHome home;
-  auto engine = home.open_live();
-  if (!engine) return std::unexpected(engine.error().what);
-  std::uint32_t hash = 0;
-  std::uint64_t entries = 0;
-  const Logless* saved_by = nullptr;
-  const auto kind = model_of_rows(file, &saved_by);
-  if (!kind) return std::unexpected(kind.error());
-  const auto model = (*kind)->make(MemoryBudget().answers);
-  static_assert(models::etcd::table::meta == models::znode::table::meta);
-  replica::StateInspection inspection(model->inspection());
-  const auto read =
-      storage::read_backup(file, [&](storage::Table table, std::string_view key, std::string_view value) {
-        hash = storage::crc32c(key, hash);
-        hash = storage::crc32c(value, hash);
-        inspection.row(table, key, value);
-        if (saved_by != nullptr ? table == storage::Table{1} : models::consul::is_entry(table)) ++entries;
-        if (table == models::etcd::table::meta) (*engine)->put(table, key, Bytes::copy(value));
-      });
-  if (!read) return std::unexpected(read.error());
-  if (saved_by != nullptr) return BackupStatus{.hash = hash, .keys = entries, .bytes = read->bytes};
-  BackupStatus status{.hash = hash, .bytes = read->bytes, .flaw = inspection.verdict().value_or("")};
-  if (auto* store = dynamic_cast<models::etcd::EtcdModel*>(model.get())) {
-    store->open(**engine);
-    status.revision = store->revision();
-    status.keys = store->statistics().keys;
-  } else if ((*kind)->name == std::string_view("consul")) {
-    status.revision = static_cast<std::int64_t>(models::consul::index_in(**engine));
-    status.keys = entries;
-  } else if ((*kind)->name == std::string_view("redis")) {
-    const auto state = models::redis::load_state(**engine);
-    status.revision = static_cast<std::int64_t>(state.revision);
-    status.keys = state.keys();
-  } else if ((*kind)->name == std::string_view("ethereum")) {
-    const auto extent = models::ethereum::extent_of(**engine);
-    status.revision = static_cast<std::int64_t>(extent.last_block);
-    status.keys = extent.transactions;
-  } else {
-    const auto tree = models::znode::load_state(**engine);
-    status.revision = tree.zxid;
-    status.keys = tree.nodes;
-  }
-  return status;
-}
-
-// Opens it; no File where it is in release 0.1's format.
-std::expected<std::unique_ptr<storage::File>, std::string> open_snapshot(const std::string& path) {
-  auto file = storage::open_to_read(path);
-  if (!file) return std::unexpected(file.error().what);
-  if (storage::is_backup(**file)) return nullptr;
-  return std::move(*file);
+    return "--bump-revision and --incomplete are only for the etcd model";
+  const Logless* logless = find_logless(keyspace.protocol);
+  if (kind.logless == logless) return {};
+  const std::string name = (kind.logless != nullptr ? kind.logless : logless)->name;
+  return "a snapshot of a keyspace by " + name + " fits the protocol " + name +
+         ", and no other snapshot does";
 }
 
 // etcd takes any cost. This server bounds the time that a login takes.
@@ -214,26 +120,6 @@ std::string unrestored(const Config& config) {
   return words;
 }
 
-std::expected<BackupStatus, std::string> backup_status(const std::string& path, bool checked) {
-  auto file = open_snapshot(path);
-  if (!file) return std::unexpected(file.error());
-  if (!*file) return first_format_status(path);
-  auto store = open_store(path, std::move(*file));
-  if (!store) return std::unexpected(store.error());
-  const auto seal = checked ? storage::check_seal(*store->file) : storage::Seal::missing;
-  if (!seal) return std::unexpected(seal.error().what);
-  if (*seal == storage::Seal::broken)
-    return std::unexpected(path + ": it is damaged or cut off: its SHA-256 does not match");
-  const auto status = models::etcd::exchange::store_status(store->reader);
-  if (!status) return std::unexpected(path + ": " + status.error());
-  return BackupStatus{.hash = status->hash,
-                      .revision = status->revision,
-                      .keys = status->pairs,
-                      .bytes = status->bytes,
-                      .version = status->version,
-                      .sealed = *seal == storage::Seal::sound};
-}
-
 runtime::Identity first_identity(const Config& config) {
   runtime::Identity identity;
   identity.node = config.id;
@@ -254,18 +140,10 @@ std::expected<runtime::RestoreConfig, std::string> plan_restore(const Config& co
                                                                 const Keyspace& keyspace,
                                                                 const std::string& backup,
                                                                 const RestoreOptions& options) {
-  auto file = open_snapshot(backup);
-  if (!file) return std::unexpected(file.error());
-  const Logless* saved_by = nullptr;
-  auto model = *file ? find_data_model("etcd") : model_of_rows(backup, &saved_by);
-  if (model) model = if_fitting(*model, keyspace, options);
-  if (!model) return std::unexpected(model.error());
-  const Logless* logless = find_logless(keyspace.protocol);
-  if (saved_by != (logless != nullptr && logless->restore != nullptr ? logless : nullptr)) {
-    const std::string name = (saved_by != nullptr ? saved_by : logless)->name;
-    return std::unexpected("a snapshot of a keyspace by " + name + " fits the protocol " + name +
-                           ", and no other snapshot does");
-  }
+  const auto kind = backup::kind_of(backup);
+  if (!kind) return std::unexpected(kind.error());
+  if (const std::string why = misfit(*kind, keyspace, options); !why.empty()) return std::unexpected(why);
+  const Logless* saved_by = kind->logless;
   const auto protocol = saved_by != nullptr ? &registry::for_directory() : registry::find(keyspace.protocol);
   if (!protocol) return std::unexpected(protocol.error());
   runtime::RestoreConfig how;
@@ -276,7 +154,7 @@ std::expected<runtime::RestoreConfig, std::string> plan_restore(const Config& co
   how.identity = first_identity(config);
   how.keyspace = keyspace.name;
   how.runs = **protocol;
-  how.model = [make = (*model)->make] { return make(MemoryBudget().answers); };
+  how.model = [make = kind->model->make] { return make(MemoryBudget().answers); };
   if (options.incomplete) how.salvage = models::etcd::salvage;
   if (keyspace.model == "etcd") {
     how.change = [options](storage::Engine& engine) {
@@ -287,25 +165,34 @@ std::expected<runtime::RestoreConfig, std::string> plan_restore(const Config& co
     };
   }
   how.segment_bytes = config.segment_bytes;
+  if (options.progress)
+    how.progress = [backup, tell = options.progress](std::uint64_t bytes) { tell(backup, bytes); };
   if (saved_by != nullptr) {  // its log holds only the members, and begins empty
     how.runs->name = saved_by->name;
     how.model = saved_by->members;
     how.fill = [](storage::Engine& /*log's state*/) { return runtime::Restored{Index(1)}; };
-    how.fill_companion = [backup, saved_by](storage::Engine& state) {
-      return saved_by->restore(backup, state);
+    how.fill_companion = [backup, saved_by, progress = how.progress](storage::Engine& state) {
+      return saved_by->backup->restore(backup, state, progress);
     };
+    how.stands_alone = saved_by->members == nullptr;
   }
-  if (!*file) return how;
-  how.fill = [backup](storage::Engine& engine) -> std::expected<runtime::Restored, std::string> {
-    auto again = storage::open_to_read(backup);
-    if (!again) return std::unexpected(again.error().what);
-    auto store = open_store(backup, std::move(*again));
-    if (!store) return std::unexpected(store.error());
-    const auto taken = models::etcd::exchange::take_store(store->reader, engine);
-    if (!taken) return std::unexpected(backup + ": " + taken.error());
-    return runtime::Restored{std::max(taken->applied, Index(1)), taken->pairs};
+  if (kind->has_rows) return how;
+  how.fill = [backup, progress = how.progress](
+                 storage::Engine& engine) -> std::expected<runtime::Restored, std::string> {
+    const auto index = backup::load_etcd_file(backup, engine, progress);
+    if (!index) return std::unexpected(index.error());
+    return runtime::Restored{*index};
   };
   return how;
+}
+
+// Without a row in the new pool, a keyspace of the configuration would want as many replicas as it is
+// restored on.
+bool grows_back(const SavedKeyspace& saved, const Keyspace& keyspace, const runtime::RestoreConfig& how,
+                const Config& config) {
+  const bool keeps_members = saved.pinned || config.source == "flags" || config.zoo_cfg ||
+                             !config.observers.empty() || !why_unmovable(keyspace).empty();
+  return saved.spec.replicas > config.members.size() && !keeps_members && !how.stands_alone;
 }
 
 }  // namespace
@@ -320,12 +207,22 @@ std::expected<runtime::Restored, std::string> restore_node(const Config& config,
   return runtime::restore(*how);
 }
 
+std::expected<runtime::Restored, std::string> prepare_keyspace(const Config& config, const Keyspace& keyspace,
+                                                               const std::string& backup,
+                                                               const RestoreOptions& options,
+                                                               const std::string& path) {
+  const auto how = plan_restore(config, keyspace, backup, options);
+  if (!how) return std::unexpected(how.error());
+  return runtime::prepare_state(path, *how);
+}
+
 std::expected<runtime::Restored, std::string> restore_all(const Config& config,
                                                           const std::vector<SavedKeyspace>& saved,
                                                           const RestoreOptions& options) {
   if (config.join) return std::unexpected(joins_instead);
   std::vector<runtime::RestoreConfig> all;
-  std::vector<cluster::Spec> pooled;
+  all.reserve(saved.size());  // `pooled` points into it
+  std::vector<RefoundedKeyspace> pooled;
   for (const bool from_file : {true, false}) {
     for (const SavedKeyspace& each : saved) {
       if (each.from_file != from_file) continue;
@@ -342,12 +239,34 @@ std::expected<runtime::Restored, std::string> restore_all(const Config& config,
       auto how = plan_restore(config, *keyspace, each.file, its);
       if (!how) return std::unexpected(it + how.error());
       all.push_back(*std::move(how));
-      if (!from_file) pooled.push_back(each.spec);
+      if (from_file && !grows_back(each, *keyspace, all.back(), config)) {
+        if (each.spec.replicas > config.members.size() && options.warn) {
+          options.warn(it + "it had " + std::to_string(each.spec.replicas) +
+                       " replicas, and this configuration fixes its members. Add the others with `quorate "
+                       "member add`");
+        }
+        continue;
+      }
+      cluster::Spec spec = each.spec;
+      spec.protocol = keyspace->protocol;
+      spec.needs_states = keyspace->verifiable;
+      pooled.push_back({{.spec = std::move(spec), .from_file = from_file}, &all.back(), from_file});
     }
   }
   if (all.empty()) return std::unexpected("the backup has no keyspace");
   if (config.zoo_cfg && !pooled.empty()) return std::unexpected("the servers of a zoo.cfg can be in no pool");
-  refound_pool(config, pooled, all);
+  // A pool trusts its nodes, so there can be none beside a Byzantine protocol.
+  const auto trusts = [](const runtime::RestoreConfig& how) {
+    return how.runs->faults != FaultModel::byzantine;
+  };
+  const bool needs_pool = !std::ranges::all_of(pooled, &RefoundedKeyspace::configured);
+  if (needs_pool || (!pooled.empty() && std::ranges::all_of(all, trusts))) {
+    const Keyspace& timed = config.keyspaces.front();
+    refound_pool({.heartbeat = timed.heartbeat,
+                  .election_timeout = timed.election_timeout,
+                  .adapts = timed.far.adapts},
+                 pooled, all.front());
+  }
   return runtime::restore_keyspaces(all);
 }
 

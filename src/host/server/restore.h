@@ -1,6 +1,4 @@
-// Snapshots, as `quorate snapshot save` and `etcdctl snapshot save` make them, of this server or of etcd:
-// looked at, and made the beginning of a new cluster. Those of release 0.1 have a format of their own.
-// `quorate znode snapshot` writes that format too.
+// Makes a backup (backup/file.h) the beginning of a new cluster, or of a new keyspace in a running pool.
 #pragma once
 
 #include <cstdint>
@@ -17,19 +15,6 @@
 
 namespace quorate::server {
 
-struct BackupStatus {
-  std::uint32_t hash = 0;     // of the whole file
-  std::int64_t revision = 0;  // the store's
-  std::uint64_t keys = 0;     // all pairs of the file, as etcd counts them; of release 0.1's: live keys
-  std::uint64_t bytes = 0;    // of the file, but for etcd's checksum
-  std::string version = {};   // of the format, where the file tells it
-  std::string flaw = {};      // what is missing, where it was taken from a damaged member
-  bool sealed = true;         // it has a checksum; a copy of etcd's member/snap/db has none
-};
-// An error also where the checksum is wrong, unless it is not looked at.
-[[nodiscard]] std::expected<BackupStatus, std::string> backup_status(const std::string& file,
-                                                                     bool checked = true);
-
 // Who a first member of the configured cluster is, before it ever started.
 [[nodiscard]] runtime::Identity first_identity(const Config& config);
 
@@ -39,18 +24,29 @@ struct RestoreOptions {
   bool incomplete = false;
   std::int64_t passed_revisions = 0;  // the first that is new is so much later, and all before are compacted
   std::function<void(const std::string&)> warn = nullptr;  // of what is restored, and will not work
+  // Is told how many bytes of a file have been read.
+  std::function<void(const std::string& file, std::uint64_t bytes)> progress = nullptr;
 };
-// Makes the data directory of the configured node from a snapshot that backup_status() has found good.
+// Makes the data directory of the configured node from a snapshot that backup::status_of() has found good.
 [[nodiscard]] std::expected<runtime::Restored, std::string> restore_node(const Config& config,
                                                                          const std::string& backup,
                                                                          const RestoreOptions& options);
+
+// Makes the state that a new keyspace of a running pool begins with, at `path`.
+[[nodiscard]] std::expected<runtime::Restored, std::string> prepare_keyspace(const Config& config,
+                                                                             const Keyspace& keyspace,
+                                                                             const std::string& backup,
+                                                                             const RestoreOptions& options,
+                                                                             const std::string& path);
 
 struct SavedKeyspace {
   cluster::Spec spec;
   bool from_file = false;
   std::string file;
+  bool pinned = false;  // its pool left its members alone
 };
-// The same from a snapshot of each keyspace. Those that were created at run time become a new pool.
+// The same from a snapshot of each keyspace. Those that were created at run time become a new pool. So do
+// those of the configuration that had more replicas than there are first members, so that they grow back.
 [[nodiscard]] std::expected<runtime::Restored, std::string> restore_all(
     const Config& config, const std::vector<SavedKeyspace>& saved, const RestoreOptions& options);
 [[nodiscard]] inline bool is_keyspace_name(const std::string& name) { return cluster::is_plain_name(name); }

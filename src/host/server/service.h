@@ -9,6 +9,8 @@
 #include <map>
 #include <string>
 
+#include "backup/format.h"
+#include "backup/log.h"
 #include "config/config.h"
 #include "runtime/node.h"
 
@@ -42,11 +44,16 @@ class BareService {
   virtual void shutdown(std::function<void()> done) = 0;
   // What this node believes of the others. Every node is told; the leader's belief counts.
   virtual void nodes_are(const NodeStates& /*nodes*/) {}
+  // `label` is that of backup::label_for(). The stream must be destroyed before the service.
+  [[nodiscard]] virtual backup::StreamPtr begin_backup(backup::Label label) = 0;
 };
 
 class Service : public BareService {
  public:
   [[nodiscard]] virtual runtime::Keyspace& keyspace() = 0;
+  [[nodiscard]] backup::StreamPtr begin_backup(backup::Label label) override {
+    return backup::of_log(keyspace(), std::move(label));
+  }
 };
 
 // What a service without a replicated log is made for. Served explains the fields.

@@ -99,14 +99,14 @@ int restore_cluster(const Command& /*command*/, const RestoreOptions& options) {
     saved.push_back(
         {{each.name(), each.model(), each.protocol(), each.port(), each.wanted_replicas(), each.settings()},
          each.from_file(),
-         options.path + "/" + each.name() + ".db"});
-    const auto status = server::backup_status(saved.back().file);
-    if (!status) throw Failure{kIo, status.error()};
-    if (!status->flaw.empty() || !status->sealed) throw Failure{kIo, saved.back().file + " is not whole"};
+         options.path + "/" + each.name() + ".db",
+         each.pinned()});
+    const backup::Status status = verified_status(saved.back().file);
+    if (!status.flaw.empty() || !status.sealed) throw Failure{kIo, saved.back().file + " is not whole"};
+    warn_if_behind(saved.back().file, status.kind.label);
   }
   const server::OwnerKeeper owner(config.data, config.log_directory);
-  const auto done =
-      server::restore_all(config, saved, {.passed_revisions = options.bump_revision, .warn = print_warning});
+  const auto done = server::restore_all(config, saved, options_with_progress(options));
   if (!done) throw Failure{kError, done.error()};
   if (const auto missing = server::unrestored(config); !missing.empty()) print_warning(missing);
   print(fmt::format("Restored {} keyspaces to {}, as member {} of cluster {}\n", saved.size(), config.data,

@@ -11,13 +11,10 @@
 #include <string>
 #include <vector>
 
+#include "backup/stream.h"
 #include "consul/model/consul_model.h"
 #include "core/replicated_log.h"
 #include "replica/operations.h"
-
-namespace quorate::storage {
-class BackupWriter;
-}
 
 namespace quorate::api::consul {
 
@@ -85,7 +82,7 @@ class Backend {
   // The state is no older than any that this node has shown before its start.
   [[nodiscard]] virtual bool caught_up() const = 0;
   [[nodiscard]] virtual std::expected<void, std::string> accepts(const model::Definition& definition) = 0;
-  [[nodiscard]] virtual std::unique_ptr<storage::BackupWriter> begin_backup() = 0;
+  [[nodiscard]] virtual backup::StreamPtr backup_file(bool without_quorum) = 0;
   virtual void write_metrics(std::string& out) const = 0;
 };
 

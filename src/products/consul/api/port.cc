@@ -8,12 +8,11 @@
 #include <boost/container/static_vector.hpp>
 #include <fmt/format.h>
 
+#include "backup/sender.h"
 #include "consul/api/json_out.h"
 #include "consul/api/text.h"
 #include "consul/api/views.h"
 #include "http/grpc.h"
-#include "storage/backup.h"
-#include "storage/seal.h"
 
 namespace quorate::api::consul {
 namespace {
@@ -21,7 +20,6 @@ namespace {
 constexpr Duration usual_wait = 5min;
 constexpr Duration longest_wait = 10min;
 constexpr std::size_t most_backups = 4;
-constexpr std::size_t backup_piece_bytes = 128U << 10U;  // other clients wait while a piece is made
 
 Reply failure_reply(replica::Failure failure) {
   using replica::Failure;
@@ -106,7 +104,7 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
   }
 
   void writable() override {
-    if (backup_) send_backup();
+    if (backup_) backup_->resume();
   }
 
   void closed() override {
@@ -117,11 +115,6 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
   }
 
  private:
-  struct Copy {
-    std::unique_ptr<storage::BackupWriter> writer;
-    storage::Sha256 checksum{};
-  };
-
   Backend& backend() { return port_.agent_.backend; }
 
   void wake(const Reply& reply) override {
@@ -258,25 +251,9 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
       require(may && may->writes(model::Resource::acl));  // it holds every token
       if (port_.backups_ == most_backups) fail(429, "Too many snapshots are being taken at this node");
       ++port_.backups_;
-      backup_ = std::make_unique<Copy>(backend().begin_backup());
-      const http::Field type{"content-type", "application/octet-stream", true};
-      exchange_->expect_reader();
-      exchange_->respond(200, {&type, 1});
-      send_backup();
+      backup_ = std::make_unique<backup::Sender>(backend().backup_file(stale_), backup::sink_of(exchange_));
+      backup_->resume();
     });
-  }
-
-  void send_backup() {
-    while (!exchange_->finished() && exchange_->has_room()) {
-      std::string piece;
-      backup_->writer->fill(piece, backup_piece_bytes);
-      if (backup_->writer->flaw()) return exchange_->abort();
-      backup_->checksum.add(piece);
-      const bool last = backup_->writer->done();
-      if (last) piece += backup_->checksum.sum();
-      exchange_->write(http::Piece(Bytes::adopt(std::move(piece))));
-      if (last) return exchange_->finish();
-    }
   }
 
   void send(const Reply& reply) {
@@ -328,7 +305,7 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
   std::string after_hash_;
   std::string awaited_;  // the key of an answer that is made in steps
   Duration wait_{};
-  std::unique_ptr<Copy> backup_;
+  std::unique_ptr<backup::Sender> backup_;
   std::unique_ptr<ServerChange> change_;
 };
 

@@ -16,13 +16,11 @@
 #include "consul/service/consul_verdicts.h"
 #include "consul/xds/ads.h"
 #include "etcd/api/metrics.h"
-#include "replica/state_inspection.h"
 #include "server/far/far_keyspace.h"
 #include "server/listeners.h"
 #include "server/metrics.h"
 #include "server/pool/door.h"
 #include "server/proof/pages.h"
-#include "storage/backup.h"
 
 namespace quorate::server {
 namespace {
@@ -255,10 +253,8 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
   std::expected<void, std::string> accepts(const models::consul::Definition& definition) override {
     return checks_ ? checks_->accepts(definition) : std::unexpected("this node is shutting down");
   }
-  std::unique_ptr<storage::BackupWriter> begin_backup() override {
-    return std::make_unique<storage::BackupWriter>(
-        served_.keyspace.engine().snapshot(),
-        std::make_unique<replica::StateInspection>(model().inspection()));
+  backup::StreamPtr backup_file(bool without_quorum) override {
+    return begin_backup(backup::label_for(served_.node, served_.config, without_quorum));
   }
 
   api::consul::Standing standing() const override { return standing_of(served_, &port_.agent().catalog()); }

@@ -8,6 +8,8 @@
 
 namespace quorate::server {
 
+extern const backup::Format consul_backup;
+
 [[nodiscard]] std::unique_ptr<models::Model> make_consul_model(std::uint64_t answer_bytes);
 [[nodiscard]] std::unique_ptr<Service> serve_consul(const Served& served);
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "backup/stream.h"
 #include "core/node_info.h"
 #include "etcd/model/etcd_model.h"
 #include "replica/far/level.h"
@@ -73,6 +74,11 @@ class Backend {
   }
   // Gives back the space of what was deleted; `done` is called when that is over.
   virtual void defragment(std::function<void(storage::IoResult<void>)> done) { done({}); }
+  // A backup that has every write which was acknowledged before this call. `content` is called once that is
+  // so.
+  [[nodiscard]] virtual backup::StreamPtr backup_file(std::function<backup::StreamPtr()> content) {
+    return backup::sealed({.model = "etcd"}, content());
+  }
   // Reading all of the state showed that it is not whole.
   virtual void damaged(const std::string& /*what*/) {}
   // How large the state may become, in Statistics::bytes; 0: there is no bound.

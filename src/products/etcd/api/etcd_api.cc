@@ -20,6 +20,7 @@
 #include "etcd/api/pages.h"
 #include "etcd/api/receipts.h"
 #include "etcd/api/signed.h"
+#include "etcd/api/snapshot.h"
 #include "etcd/api/watch.h"
 #include "http/access.h"
 #include "http/grpc.h"
@@ -274,6 +275,8 @@ void EtcdApi::sign_tokens(std::shared_ptr<const Jwt> jwt) {
 }
 std::vector<std::string> EtcdApi::methods() const { return dispatcher_->methods(); }
 std::vector<std::pair<std::string, std::string>> EtcdApi::routes() const { return dispatcher_->routes(); }
+backup::StreamPtr EtcdApi::backup_content() { return snapshot_content(dispatcher_->core); }
+
 void EtcdApi::stop() { dispatcher_->stop(); }
 void EtcdApi::raise_no_space() { dispatcher_->core.raise_no_space(); }
 void EtcdApi::leader_changed() { dispatcher_->leader_changed(); }

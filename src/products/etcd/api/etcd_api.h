@@ -29,6 +29,9 @@ class EtcdApi {
   // method.
   [[nodiscard]] std::vector<std::string> methods() const;
   [[nodiscard]] std::vector<std::pair<std::string, std::string>> routes() const;
+  // The content of a backup of this moment (snapshot.h).
+  [[nodiscard]] backup::StreamPtr backup_content();
+
   // Before clients are served: their tokens are signed from then on.
   void sign_tokens(std::shared_ptr<const Jwt> jwt);
   // Ends the streams that never end by themselves (watches, keep-alives) and takes no new calls.

@@ -52,9 +52,8 @@ void MaintenanceService::add_to(Router& router) {
       "/etcdserverpb.Maintenance/Downgrade",
       [this](CallPtr call, const Message& m) { answer_downgrade(core_, std::move(call), m); });
   router.server_stream<pb::SnapshotRequest, pb::SnapshotResponse>(
-      "/etcdserverpb.Maintenance/Snapshot", [this](const CallPtr& call, const Message&) {
-        core_.settled(call, [this](const CallPtr& ready) { send_snapshot(core_, ready); });
-      });
+      "/etcdserverpb.Maintenance/Snapshot",
+      [this](const CallPtr& call, const Message&) { send_snapshot(core_, call); });
 }
 
 // The first four bytes of the state's digest: equal at all members that applied the same commands.

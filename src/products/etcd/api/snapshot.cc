@@ -1,5 +1,6 @@
 #include "etcd/api/snapshot.h"
 
+#include "backup/sender.h"
 #include "etcd/api/maintenance.h"
 #include "etcd/model/exchange/snapshot_writer.h"
 #include "replica/state.h"
@@ -13,11 +14,83 @@ namespace {
 using models::etcd::exchange::SnapshotWriter;
 
 constexpr std::size_t blob_bytes = 32U << 10U;
+constexpr std::size_t snapshot_piece_bytes = 4 * blob_bytes;
 // Of the state, measured at a time: others who wait for a thread come in between.
 constexpr std::size_t measured_at_once = 16U << 20U;
 
+// The first page of the file tells its length, so the state is read twice: to measure it, and to write it.
+// Shards give their history twice too, so that no node needs room for all of it.
+class SnapshotContent final : public backup::Stream {
+ public:
+  using History = std::function<void(Shards::Whole::Take)>;
+
+  // Without `core`, all work is done on the calling thread.
+  SnapshotContent(Core* core, std::shared_ptr<SnapshotWriter> file, History history = nullptr)
+      : core_(core), file_(std::move(file)), history_(std::move(history)), in_history_(history_ != nullptr) {}
+
+  void next(Done done) override {
+    waiting_ = std::move(done);
+    if (in_history_) return read_history();
+    if (!measured_) return measure();
+    std::string bytes;
+    file_->fill(bytes, snapshot_piece_bytes);
+    give(std::move(bytes));
+  }
+
+ private:
+  void read_history() {
+    const History read = history_;  // the answer may destroy this stream
+    read([this, alive = std::weak_ptr(alive_)](
+             const std::expected<Shards::Whole::Part, models::etcd::Result>& part) {
+      if (alive.expired()) return;
+      if (!part) return fail({.message = status_of(part.error()).message});
+      std::string bytes;
+      for (const auto& event : part->events) {
+        measured_ ? file_->fill_event(bytes, event.at, event.deleted, event.key, event.tail)
+                  : file_->measure_event(event.at, event.deleted, event.key, event.tail);
+      }
+      in_history_ = !part->last;
+      give(std::move(bytes));
+    });
+  }
+
+  void measure() {
+    const auto work = [file = file_] { return file->measure(measured_at_once); };
+    if (core_ == nullptr) return measured(work());
+    const std::weak_ptr alive(alive_);
+    const auto go_on = [this, alive](bool all) {
+      if (!alive.expired()) measured(all);
+    };
+    core_->aside().run(work, go_on, [alive] { return !alive.expired(); });
+  }
+
+  void measured(bool all) {
+    if (all && file_->flaw()) {
+      if (core_ != nullptr) core_->backend().damaged(*file_->flaw());
+      return fail(backup::damaged_state(*file_->flaw()));
+    }
+    measured_ = all;
+    in_history_ = all && history_;
+    give({});
+  }
+
+  void give(std::string bytes) {
+    const bool last = measured_ && file_->done();
+    std::exchange(waiting_, nullptr)(backup::Piece{std::move(bytes), last, measured_ ? file_->bytes() : 0});
+  }
+  void fail(backup::Error error) { std::exchange(waiting_, nullptr)(std::unexpected(std::move(error))); }
+
+  Core* core_;
+  std::shared_ptr<SnapshotWriter> file_;
+  History history_;
+  bool in_history_;
+  bool measured_ = false;
+  Done waiting_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+};
+
 // `gathered`: of a sharded keyspace. It has no rows of a replica.
-std::shared_ptr<SnapshotWriter> begin(Backend& backend, std::shared_ptr<const storage::Reader> gathered) {
+std::shared_ptr<SnapshotWriter> writer_of(Backend& backend, backup::State gathered) {
   auto state = backend.engine().snapshot();
   const auto applied = replica::State::read_applied(*state);
   const auto now = backend.status();
@@ -29,145 +102,82 @@ std::shared_ptr<SnapshotWriter> begin(Backend& backend, std::shared_ptr<const st
       std::move(state), origin, std::make_unique<replica::StateInspection>(backend.model().inspection()));
 }
 
-class SnapshotStream final : public http::CallStream {
+Status status_of_backup(const backup::Error& error) {
+  return {error.kind == backup::Error::Kind::damaged ? Code::data_loss : Code::unavailable,
+          error.message.starts_with("quorate: ") ? error.message : "quorate: " + error.message};
+}
+
+class SnapshotCall final : public http::CallStream {
  public:
-  SnapshotStream(Core& core, http::Call& call, std::shared_ptr<SnapshotWriter> file,
-                 const Shards::Whole& of_shards)
+  SnapshotCall(Core& core, http::Call& call, backup::StreamPtr file)
       : callers_(core.callers),
         user_(core.callers.name_of(call)),
         call_(&call),
-        file_(std::move(file)),
-        history_(of_shards.next) {
-    core.fill(header_);
+        sender_(std::move(file),
+                {[this] { return call_->has_room(); }, [this](const backup::Next& piece) { take(piece); }}) {
+    core.fill(*response_.mutable_header());
+    response_.set_version(server_version);
   }
 
-  void writable() override { pump(); }
-
-  // The file is as long as it was measured to be.
-  void begin() {
-    measured_ = true;
-    pump();
-  }
+  void writable() override { sender_.resume(); }
 
  private:
-  void pump() {
-    if (auto why = callers_.objection(user_, models::etcd::Need::root)) return call_->finish(std::move(*why));
-    while (measured_ && !fetching_ && call_->has_room()) {
-      if (sent_ == file_->bytes()) return finish();
-      if (history_ && buffer_.size() - at_ < blob_bytes) return fetch();
-      send_blob();
+  void take(const backup::Next& piece) {
+    const CallPtr call(call_);  // sending may end the call, and with it this object
+    if (!piece) return call->finish(status_of_backup(piece.error()));
+    if (auto why = callers_.objection(user_, models::etcd::Need::root)) return call->finish(std::move(*why));
+    std::string_view rest = piece->bytes;
+    const std::size_t seal = piece->last ? storage::seal_bytes : 0;
+    while (rest.size() > seal) {
+      const std::size_t size = std::min(blob_bytes, rest.size() - seal);
+      sent_ += size;
+      response_.set_remaining_bytes(piece->total - storage::seal_bytes - sent_);
+      response_.set_blob(rest.data(), size);
+      rest.remove_prefix(size);
+      Core::send(*call, response_);
+      if (!call->open()) return;
     }
-  }
-
-  void fetch() {
-    fetching_ = true;
-    buffer_.erase(0, std::exchange(at_, 0));
-    const auto next = history_;  // the answer may end this stream
-    next([this, alive = std::weak_ptr(alive_)](
-             const std::expected<Shards::Whole::Part, models::etcd::Result>& part) {
-      if (alive.expired() || !call_->open()) return;
-      if (!part) return call_->finish(status_of(part.error()));
-      for (const auto& event : part->events)
-        file_->fill_event(buffer_, event.at, event.deleted, event.key, event.tail);
-      if (part->last) history_ = nullptr;
-      fetching_ = false;
-      pump();
-    });
-  }
-
-  void send_blob() {
-    if (buffer_.size() - at_ < blob_bytes) {
-      buffer_.erase(0, std::exchange(at_, 0));
-      file_->fill(buffer_, blob_bytes);
-    }
-    const std::string_view blob = std::string_view(buffer_).substr(at_, blob_bytes);
-    hash_.add(blob);
-    at_ += blob.size();
-    sent_ += blob.size();
-    send(blob, file_->bytes() - sent_);
-  }
-
-  void send(std::string_view blob, std::uint64_t left) {
-    etcdserverpb::SnapshotResponse response;
-    *response.mutable_header() = header_;
-    response.set_remaining_bytes(left);
-    response.set_blob(blob.data(), blob.size());
-    response.set_version(server_version);
-    Core::send(*call_, response);
-  }
-
-  void finish() {
-    etcdserverpb::SnapshotResponse response;
-    *response.mutable_header() = header_;
-    response.set_blob(hash_.sum());
-    response.set_version(server_version);
-    Core::reply(*call_, response);  // ends the call, and with it this
+    if (!piece->last) return;
+    response_.set_blob(rest.data(), rest.size());
+    Core::reply(*call, response_);
   }
 
   const Callers& callers_;
   std::string user_;
   http::Call* call_;
-  std::shared_ptr<SnapshotWriter> file_;
-  std::function<void(Shards::Whole::Take)> history_;  // of shards, until all of it is in the file
-  bool fetching_ = false;
-  bool measured_ = false;
-  storage::Sha256 hash_;
-  std::string buffer_;
-  std::size_t at_ = 0;
   std::uint64_t sent_ = 0;
-  etcdserverpb::ResponseHeader header_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+  etcdserverpb::SnapshotResponse response_;
+  backup::Sender sender_;
 };
-
-// A file that lacks rows would be found out when it is needed.
-void refuse(Core& core, http::Call& call, const std::string& flaw) {
-  core.backend().damaged(flaw);
-  call.finish({Code::data_loss, "quorate: the state of this member is damaged: " + flaw +
-                                    ". Take the snapshot from another one"});
-}
-
-void measure(Core& core, const CallPtr& call, const std::shared_ptr<SnapshotWriter>& file,
-             SnapshotStream& stream) {
-  const auto go_on = [&core, call, file, &stream](bool through) {
-    if (!call->open()) return;
-    if (!through) return measure(core, call, file, stream);
-    if (const auto& flaw = file->flaw()) return refuse(core, *call, *flaw);
-    stream.begin();
-  };
-  core.aside().run([file] { return file->measure(measured_at_once); }, go_on,
-                   [call] { return call->open(); });
-}
-
-// Shards give their history twice, so that no node needs room for all of it.
-void measure_shards(Core& core, const CallPtr& call, const std::shared_ptr<SnapshotWriter>& file,
-                    SnapshotStream& stream, const Shards::Whole& whole) {
-  whole.next([&core, call, file, &stream,
-              whole](const std::expected<Shards::Whole::Part, models::etcd::Result>& part) {
-    if (!call->open()) return;
-    if (!part) return call->finish(status_of(part.error()));
-    for (const auto& event : part->events)
-      file->measure_event(event.at, event.deleted, event.key, event.tail);
-    part->last ? measure(core, call, file, stream) : measure_shards(core, call, file, stream, whole);
-  });
-}
-
-void send_state(Core& core, const CallPtr& call, const Shards::Whole& of_shards) {
-  const auto file = begin(core.backend(), of_shards.rest);
-  auto stream = std::make_unique<SnapshotStream>(core, *call, file, of_shards);
-  SnapshotStream& measured = *stream;
-  call->attach(std::move(stream));
-  if (!call->open()) return;
-  of_shards.next ? measure_shards(core, call, file, measured, of_shards)
-                 : measure(core, call, file, measured);
-}
 
 }  // namespace
 
-void send_snapshot(Core& core, const CallPtr& call) {
-  if (core.shards() == nullptr) return send_state(core, call, {});
-  core.shards()->gather([&core, call](const Shards::Gathered& whole) {
-    if (call->open()) whole ? send_state(core, call, *whole) : call->finish(status_of(whole.error()));
+backup::StreamPtr snapshot_content(Core& core) {
+  if (core.shards() == nullptr)
+    return std::make_unique<SnapshotContent>(&core, writer_of(core.backend(), nullptr));
+  return backup::opened_by([&core](backup::Opened opened) {
+    if (core.shards() == nullptr)
+      return opened(std::unexpected(backup::Error{.message = "the shards have just been merged: try again"}));
+    core.shards()->gather([&core, opened = std::move(opened)](const Shards::Gathered& whole) mutable {
+      if (!whole) return opened(std::unexpected(backup::Error{.message = status_of(whole.error()).message}));
+      opened(std::make_unique<SnapshotContent>(&core, writer_of(core.backend(), whole->rest), whole->next));
+    });
   });
+}
+
+backup::StreamPtr snapshot_content(backup::State state, std::unique_ptr<storage::Inspection> inspection) {
+  const auto applied = replica::State::read_applied(*state);
+  const models::etcd::exchange::Origin origin{applied.index, applied.epoch, applied.membership.members};
+  return std::make_unique<SnapshotContent>(
+      nullptr, std::make_shared<SnapshotWriter>(std::move(state), origin, std::move(inspection)));
+}
+
+void send_snapshot(Core& core, const CallPtr& call) {
+  auto stream = std::make_unique<SnapshotCall>(
+      core, *call, core.backend().backup_file([&core] { return snapshot_content(core); }));
+  SnapshotCall& attached = *stream;
+  call->attach(std::move(stream));
+  if (call->open()) attached.writable();
 }
 
 }  // namespace quorate::api::etcd

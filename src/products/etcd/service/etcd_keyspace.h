@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "backup/log.h"
 #include "etcd/api/backend.h"
 #include "etcd/api/etcd_api.h"
 #include "etcd/api/upkeep.h"
@@ -21,6 +22,8 @@
 
 namespace quorate::server {
 
+extern const backup::Format etcd_backup;
+
 class EtcdKeyspace final : public Service, private api::etcd::Backend {
  public:
   explicit EtcdKeyspace(const Served& served);
@@ -30,6 +33,9 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
   void start(std::function<void()> ready) override;
   void shutdown(std::function<void()> done) override;
   [[nodiscard]] runtime::Keyspace& keyspace() override { return keyspace_; }
+  [[nodiscard]] backup::StreamPtr begin_backup(backup::Label label) override {
+    return backup::of_log(keyspace_, std::move(label), [this] { return api_->backup_content(); });
+  }
 
  private:
   void propose(Bytes command, replica::Done done) override {
@@ -84,6 +90,9 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
                             tell(std::move(result));
                           });
     });
+  }
+  [[nodiscard]] backup::StreamPtr backup_file(std::function<backup::StreamPtr()> content) override {
+    return backup::of_log(keyspace_, backup::label_for(node_, config_, false), std::move(content));
   }
   void damaged(const std::string& what) override;
   [[nodiscard]] std::uint64_t quota() const override { return config_.quota; }

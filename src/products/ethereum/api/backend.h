@@ -5,12 +5,12 @@
 #include <memory>
 #include <string>
 
+#include "backup/stream.h"
 #include "core/time.h"
 #include "ethereum/api/answer.h"
 #include "ethereum/api/text.h"
 #include "ethereum/model/intake.h"
 #include "replica/operations.h"
-#include "storage/backup.h"
 
 namespace quorate::api::ethereum {
 
@@ -32,8 +32,7 @@ class Backend {
   virtual void read(replica::ReadDone done) = 0;    // when the books are as new as the keyspace promises
   virtual void describe(Object& status) const = 0;  // how its blocks are ordered
   virtual void change_member(const MemberChange& change, Reply reply) = 0;
-  [[nodiscard]] virtual std::string why_no_backup() const { return {}; }
-  virtual void begin_backup(std::function<void(std::unique_ptr<storage::BackupWriter>)> /*begun*/) {}
+  [[nodiscard]] virtual backup::StreamPtr backup_file() = 0;
 };
 
 // The transaction's hash, or the refusal with the numbers that a person needs to put it right.

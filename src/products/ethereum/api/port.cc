@@ -1,8 +1,8 @@
 #include "ethereum/api/port.h"
 
+#include "backup/sender.h"
 #include "crypto/digest.h"
 #include "ethereum/api/conversation.h"
-#include "storage/seal.h"
 
 namespace quorate::api::ethereum {
 namespace {
@@ -16,48 +16,23 @@ class Download final : public http::Receiver {
 
   void body(std::string_view) override {}
   void body_end() override {
-    backend_.read([self = boost::intrusive_ptr(this)](const replica::Outcome<Index>& outcome) {
-      if (self->exchange_ == nullptr) return;
-      if (!outcome) return answer_in_text(*self->exchange_, 503, "too few members answered in time\n");
-      if (!self->backend_.books().head())
-        return answer_in_text(*self->exchange_, 503, "the ledger has no genesis yet\n");
-      self->backend_.begin_backup(
-          [self](std::unique_ptr<storage::BackupWriter> writer) { self->begin(std::move(writer)); });
-    });
+    if (!backend_.books().head()) return answer_in_text(*exchange_, 503, "the ledger has no genesis yet\n");
+    sender_ = std::make_unique<backup::Sender>(backend_.backup_file(), backup::sink_of(exchange_));
+    sender_->resume();
   }
   void writable() override {
-    const http::ReceiverPtr alive(this);
-    while (writer_ && !exchange_->finished() && exchange_->has_room()) {
-      std::string piece;
-      writer_->fill(piece, 128U << 10U);  // other clients wait while a piece is made
-      if (writer_->flaw()) return exchange_->abort();
-      checksum_.add(piece);
-      const bool last = writer_->done();
-      if (last) piece += checksum_.sum();
-      exchange_->write(http::Piece(Bytes::adopt(std::move(piece))));
-      if (last && exchange_ != nullptr) return exchange_->finish();
-    }
+    if (sender_) sender_->resume();
   }
   void closed() override {
     exchange_ = nullptr;
-    writer_.reset();
+    sender_.reset();
   }
 
  private:
-  void begin(std::unique_ptr<storage::BackupWriter> writer) {
-    if (exchange_ == nullptr) return;
-    writer_ = std::move(writer);
-    const http::Field type{"content-type", "application/octet-stream", true};
-    exchange_->expect_reader();
-    exchange_->respond(200, {&type, 1});
-    writable();
-  }
-
   Backend& backend_;
   http::Exchange* exchange_;  // null once it is closed
   std::shared_ptr<bool> place_;
-  std::unique_ptr<storage::BackupWriter> writer_;
-  storage::Sha256 checksum_;
+  std::unique_ptr<backup::Sender> sender_;
 };
 
 }  // namespace
@@ -97,8 +72,6 @@ void Port::handle(http::Exchange& exchange) {
   if (snapshot) {
     if (const std::string why = why_no_operator(exchange); !why.empty())
       return answer_in_text(exchange, 403, why + "\n");
-    if (const std::string why = ledger_.backend.why_no_backup(); !why.empty())
-      return answer_in_text(exchange, 501, why + "\n");
     if (backups_.use_count() > most_backups)
       return answer_in_text(exchange, 429, "too many snapshots are being taken at this node\n");
     return exchange.accept(new Download(ledger_.backend, exchange, backups_));

@@ -5,6 +5,7 @@
 #include "etcd/api/metrics.h"
 #include "ethereum/ledger/participant.h"
 #include "ethereum/ledger/stakes.h"
+#include "ethereum/service/ethereum_backup.h"
 #include "ethereum/service/front.h"
 
 namespace quorate::server {
@@ -32,6 +33,9 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
     ready();
   }
   void shutdown(std::function<void()> done) override { front_.shutdown(std::move(done)); }
+  backup::StreamPtr begin_backup(backup::Label label) override {
+    return backup_of_chain(premises_.io, participant_, std::move(label));
+  }
 
  private:
   const models::ethereum::Books& books() const override { return participant_.books(); }
@@ -106,8 +110,8 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
     reply(rpc::failure(rpc::Error::refused,
                        "the nodes of a chain are those of node.peers in each node's file"));
   }
-  std::string why_no_backup() const override {
-    return "a chain has no snapshots. For a backup, stop one node and copy its data directory";
+  backup::StreamPtr backup_file() override {
+    return begin_backup(backup::label_for(premises_.node, premises_.config, false));
   }
 
   void write_metrics(std::string& out) const {

@@ -11,6 +11,8 @@
 
 namespace quorate::server {
 
+extern const backup::Format chain_backup;
+
 [[nodiscard]] std::expected<node::MakeStateful, std::string> chain_group(const Config& node,
                                                                          const Keyspace& keyspace);
 [[nodiscard]] std::unique_ptr<BareService> serve_chain(const Premises& premises, node::Stateful& group);

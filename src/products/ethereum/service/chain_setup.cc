@@ -62,8 +62,6 @@ std::string take_own(const Ethereum& own, ledger::Setup& setup) {
   if (work && !own.key_file.empty())
     return "key_file is for validators. A miner needs only an address, in miner";
   if (!work && (!own.miner.empty() || own.hash_rate != 0)) return "miner and hash_rate are for proof of work";
-  if (!own.admin_token.empty())
-    return "admin_token is for backups and changes of members, and a chain has neither";
   if (own.keep_blocks != 0 && own.keep_blocks < setup.charter.least_kept())
     return fmt::format("keep_blocks must be {} or more", setup.charter.least_kept());
   setup.keep_blocks = own.keep_blocks;

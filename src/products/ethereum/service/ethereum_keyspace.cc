@@ -6,7 +6,6 @@
 #include "ethereum/api/sequencer.h"
 #include "ethereum/service/ethereum_config.h"
 #include "ethereum/service/front.h"
-#include "replica/state_inspection.h"
 #include "server/far/far_keyspace.h"
 #include "server/metrics.h"
 #include "server/proof/pages.h"
@@ -119,12 +118,8 @@ class EthereumKeyspace final : public Service, private rpc::Backend {
                   });
   }
 
-  void begin_backup(std::function<void(std::unique_ptr<storage::BackupWriter>)> begun) override {
-    served_.keyspace.when_settled([&keyspace = served_.keyspace, begun = std::move(begun)] {
-      begun(std::make_unique<storage::BackupWriter>(
-          keyspace.engine().snapshot(),
-          std::make_unique<replica::StateInspection>(keyspace.model().inspection())));
-    });
+  backup::StreamPtr backup_file() override {
+    return begin_backup(backup::label_for(served_.node, served_.config, false));
   }
 
   const Served served_;

@@ -6,6 +6,8 @@
 
 namespace quorate::server {
 
+extern const backup::Format ethereum_backup;
+
 [[nodiscard]] std::unique_ptr<models::Model> make_ethereum_model(std::uint64_t answer_bytes);
 // Why a new keyspace of a pool would never serve, since its settings are for good. Empty: it would.
 [[nodiscard]] std::string ethereum_objection(const Keyspace& keyspace);

@@ -1,5 +1,5 @@
 quorate_library(redis_api
   SOURCES administration.cc connection_commands.cc conversation.cc left_out.cc port.cc request_reader.cc
           server_commands.cc transactions.cc
-  DEPENDS quorate_redis_model quorate_http fmt::fmt)
+  DEPENDS quorate_backup quorate_redis_model quorate_http fmt::fmt)
 quorate_test(redis_api SOURCES conversation_test.cc request_reader_test.cc DEPENDS quorate_redis_api)

@@ -10,7 +10,6 @@ namespace quorate::api::redis {
 namespace {
 
 constexpr std::size_t most_backups = 4;  // each keeps a whole state from being compacted
-constexpr std::size_t backup_piece_bytes = 256U << 10U;
 
 std::string members_text(const Standing& standing) {
   std::string text;
@@ -21,29 +20,7 @@ std::string members_text(const Standing& standing) {
   return text;
 }
 
-class StateBackup final : public Backup {
- public:
-  StateBackup(std::shared_ptr<const storage::Reader> state, std::unique_ptr<storage::Inspection> inspection)
-      : writer_(std::move(state), std::move(inspection)) {}
-
-  [[nodiscard]] bool done() const override { return writer_.done(); }
-  void next(Piece done) override {
-    std::string piece;
-    writer_.fill(piece, backup_piece_bytes);
-    if (!writer_.flaw()) return done(std::move(piece));
-    done(std::unexpected("ERR the state of this node is damaged: " + *writer_.flaw()));
-  }
-
- private:
-  storage::BackupWriter writer_;
-};
-
 }  // namespace
-
-std::unique_ptr<Backup> backup_of(std::shared_ptr<const storage::Reader> state,
-                                  std::unique_ptr<storage::Inspection> inspection) {
-  return std::make_unique<StateBackup>(std::move(state), std::move(inspection));
-}
 
 void Conversation::administer(Words words) {
   if (words.size() == 2 && is(words[1], "members"))
@@ -109,34 +86,25 @@ void Conversation::begin_backup() {
   if (port_.backups == most_backups)
     return reply_.error("TRYAGAIN Too many snapshots are being taken at this node");
   ++port_.backups;
-  backup_ = std::make_unique<Saving>();
-  waiting_ = true;
-  port_.backend.begin_backup([this, alive = alive_](auto writer) {
-    if (!*alive) return;
-    if (writer) {
-      backup_->writer = std::move(*writer);
-      return send_backup();
-    }
-    reply_.error(error_for(writer.error()));
-    end_backup();
-    resume();
-  });
+  backup_ = port_.backend.backup_file(port_.backend.backup_label());
+  backup_sent_ = false;
+  send_backup();
 }
 
-// The next piece of the file, or null behind the last.
+// The next piece of the file, or null after the last.
 void Conversation::send_backup() {
-  if (backup_->writer->done()) {
+  if (backup_sent_) {
     reply_.null();
     return end_backup();
   }
   waiting_ = true;
-  backup_->writer->next([this](std::expected<std::string, std::string> piece) {
+  backup_->next([this](const backup::Next& piece) {
     if (piece) {
-      backup_->checksum.add(*piece);
-      if (backup_->writer->done()) *piece += backup_->checksum.sum();
-      reply_.bulk(*piece);
+      backup_sent_ = piece->last;
+      reply_.bulk(piece->bytes);
     } else {
-      reply_.error(piece.error());
+      const bool damaged = piece.error().kind == backup::Error::Kind::damaged;
+      reply_.error((damaged ? "ERR " : "CLUSTERDOWN ") + piece.error().message);
       end_backup();
     }
     resume();

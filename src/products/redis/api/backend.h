@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
+#include "backup/stream.h"
 #include "redis/model/batch.h"
 #include "redis/model/state.h"
 #include "replica/operations.h"
-#include "storage/backup.h"
 
 namespace quorate::api::redis {
 
@@ -45,28 +45,11 @@ struct Change {
   std::string name;  // a member's address for peers, or a protocol
 };
 
-// The file of a backup without its checksum, piece by piece.
-class Backup {
- public:
-  using Piece = std::move_only_function<void(std::expected<std::string, std::string>)>;  // or the error
-
-  Backup() = default;
-  Backup(const Backup&) = delete;
-  Backup& operator=(const Backup&) = delete;
-  virtual ~Backup() = default;
-
-  virtual void next(Piece done) = 0;  // `done` may end this object
-  [[nodiscard]] virtual bool done() const = 0;
-};
-[[nodiscard]] std::unique_ptr<Backup> backup_of(std::shared_ptr<const storage::Reader> state,
-                                                std::unique_ptr<storage::Inspection> inspection);
-
 // Each `done` is called once, possibly before the call returns.
 class Backend {
  public:
   using Answered = std::move_only_function<void(replica::Outcome<models::redis::Result>)>;
   using Changed = std::function<void(std::expected<void, std::string>)>;
-  using BackupBegun = std::move_only_function<void(replica::Outcome<std::unique_ptr<Backup>>)>;
 
   Backend() = default;
   Backend(const Backend&) = delete;
@@ -79,7 +62,8 @@ class Backend {
   [[nodiscard]] virtual const models::redis::State& state() const = 0;  // of this node's copy
   [[nodiscard]] virtual Standing standing() const = 0;
   virtual void change(const Change& change, Changed done) = 0;
-  virtual void begin_backup(BackupBegun done) = 0;
+  [[nodiscard]] virtual backup::StreamPtr backup_file(backup::Label label) = 0;
+  [[nodiscard]] virtual backup::Label backup_label() const = 0;  // of one that begins now, and needs a quorum
 };
 
 }  // namespace quorate::api::redis

@@ -16,7 +16,6 @@
 #include "redis/api/port.h"
 #include "redis/api/request_reader.h"
 #include "redis/model/table.h"
-#include "storage/seal.h"
 
 namespace quorate::api::redis {
 
@@ -66,10 +65,6 @@ class Conversation final : public http::Session {
     std::vector<models::redis::Watched> keys;
     std::size_t bytes = 0;
     bool failed = false;  // a WATCH, so EXEC can not know that nothing has changed
-  };
-  struct Saving {
-    std::unique_ptr<Backup> writer;
-    storage::Sha256 checksum = {};
   };
 
   // conversation.cc
@@ -159,7 +154,8 @@ class Conversation final : public http::Session {
   std::string library_version_;
   std::optional<Transaction> transaction_;
   Watching watching_;
-  std::unique_ptr<Saving> backup_;
+  backup::StreamPtr backup_;
+  bool backup_sent_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -38,7 +38,7 @@ constexpr LeftOut left_out[] = {
     {" wait waitaof ",
      "Quorate answers a write only when a quorum has it on disk, so there is nothing to wait for"},
     {" bgrewriteaof bgsave dump lastsave migrate restore restore-asking save ",
-     "Quorate does not have Redis's formats. For a backup, run quorate snapshot save --model redis"},
+     "Quorate does not have Redis's formats. For a backup, run quorate snapshot save FILE"},
     {" copy lcs move sort sort_ro swapdb ", "Quorate does not have it. Read the keys, and write the result"},
     {" acl ", "Quorate has one user, default, whose password is in the file redis.password_file"},
     {" debug latency lolwut memory monitor object shutdown slowlog ",

@@ -27,9 +27,11 @@ class TestBackend final : public Backend {
   [[nodiscard]] const models::redis::State& state() const override { return redis.model.state(); }
   [[nodiscard]] Standing standing() const override { return {}; }
   void change(const Change&, Changed done) override { done(std::unexpected("it has no members")); }
-  void begin_backup(BackupBegun done) override {
-    done(backup_of(redis.engine->snapshot(), redis.model.inspection()));
+  backup::StreamPtr backup_file(backup::Label label) override {
+    return backup::sealed(std::move(label),
+                          backup::rows_of(redis.engine->snapshot(), redis.model.inspection()));
   }
+  backup::Label backup_label() const override { return {.model = "redis"}; }
 
   void answer(std::optional<replica::Failure> failure = {}) {
     Asked first = std::move(asked.front());

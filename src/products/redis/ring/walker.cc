@@ -20,6 +20,7 @@ void Walker::ask(Listing listing) {
   listing.version = site_->charter.version;
   listing.awaited.clear();
   listing.whole.clear();
+  listing.answers = 0;
   for (const NodeId member : site_->charter.members) {
     if (peers_->reachable(member)) listing.awaited.push_back(member);
     site_->send(member, List{id, listing.page.from, listing.page.rows, listing.page.database});
@@ -54,6 +55,7 @@ void Walker::on(NodeId from, const Listed& listed) {
   if (found == listings_.end()) return;
   Listing& listing = found->second;
   std::erase(listing.awaited, from);
+  if (site_->charter.places(from)) ++listing.answers;
   if (listed.whole) listing.whole.push_back(from);
   for (const Bytes& key : listed.keys) {
     if (key.size() >= key_head_bytes) listing.keys.insert(key.str());
@@ -68,7 +70,17 @@ bool Walker::is_covered(const Listing& listing) const {
     const Nodes& owners = site_->ring[range].owners;
     if (std::ranges::find_first_of(owners, listing.whole) == owners.end()) return false;
   }
+  const auto missing = std::ranges::count_if(site_->charter.members, [&](NodeId member) {
+    return site_->charter.places(member) && !among(listing.whole, member);
+  });
+  // Unless W is configured, a member that is cut off from all others may have acknowledged writes.
+  const std::uint32_t least_copies = std::max(site_->settings.quorum.w, 1U);
+  if (listing.page.complete && std::cmp_greater_equal(missing, least_copies)) return false;
   return listing.version == site_->charter.version;
+}
+
+bool Walker::may_have_hints() const {
+  return site_->charter.moving() || site_->charter.members.size() > site_->charter.current.copies;
 }
 
 void Walker::tend() {
@@ -90,6 +102,7 @@ void Walker::tend() {
 
 void Walker::fetch(Listing listing) {
   if (!site_->serves()) return listing.done({}, std::nullopt);
+  if (listing.page.complete) listing.page.quorum.r = listing.answers;
   std::vector<Access> keys;
   const auto parts = listing.page.shapes_only ? std::optional(Parts()) : std::nullopt;
   for (const std::string& key : listing.keys) {

@@ -25,6 +25,9 @@ class Walker {
     Quorum quorum{};
     bool removes = false;      // the keys that it finds
     bool shapes_only = false;  // excerpts will do
+    // The page must have every acknowledged write. Any W members may be the only ones that have a write, be
+    // they owners or substitutes. So all members that answer are read, and fewer than W may be missing.
+    bool complete = false;
   };
   // `next` is place_count behind the last page. Nothing: too few members have answered. It is never called
   // from within read().
@@ -36,6 +39,7 @@ class Walker {
   void read(const Page& page, Done done);
   void on(NodeId from, const List& list, bool same_charter);
   void on(NodeId from, const Listed& listed);
+  [[nodiscard]] bool may_have_hints() const;  // some member is no owner of some key
   void tend();
   void close() { listings_.clear(); }
 
@@ -48,6 +52,7 @@ class Walker {
     std::uint64_t version = 0;  // of the charter
     Nodes awaited{};
     Nodes whole{};
+    std::uint32_t answers = 0;  // of members that have a place in the ring
     std::set<std::string> keys{};
     std::uint64_t next = place_count;
   };

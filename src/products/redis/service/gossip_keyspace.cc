@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 
 #include "redis/api/port.h"
-#include "redis/ring/backup.h"
 #include "redis/ring/group.h"
 #include "redis/service/redis_backend.h"
+#include "redis/service/redis_backup.h"
 #include "redis/service/redis_keyspace.h"
 #include "registry/pool.h"
 
@@ -15,21 +15,6 @@ namespace quorate::server {
 namespace {
 
 constexpr std::uint64_t largest_gossip_request = 4U << 20U;
-
-class GossipBackup final : public api::redis::Backup {
- public:
-  explicit GossipBackup(eventual::Walker& walker) : backup_(walker) {}
-  [[nodiscard]] bool done() const override { return backup_.done(); }
-  void next(Piece done) override {
-    backup_.next([done = std::move(done)](std::optional<std::string> piece) mutable {
-      piece ? done(*std::move(piece))
-            : done(std::unexpected("CLUSTERDOWN Too few nodes answer for some keys"));
-    });
-  }
-
- private:
-  eventual::Backup backup_;
-};
 
 class GossipBackend final : public api::redis::Backend {
  public:
@@ -43,7 +28,12 @@ class GossipBackend final : public api::redis::Backend {
     state_.bytes = group_.site().store.totals().bytes;
     return state_;
   }
-  void begin_backup(BackupBegun done) override { done(std::make_unique<GossipBackup>(group_.walker())); }
+  [[nodiscard]] backup::StreamPtr backup_file(backup::Label label) override {
+    return backup_of_ring(group_, std::move(label));
+  }
+  [[nodiscard]] backup::Label backup_label() const override {
+    return backup::label_for(served_.node, served_.config, false);
+  }
 
   [[nodiscard]] api::redis::Standing standing() const override {
     const eventual::Site& site = group_.site();

@@ -10,6 +10,8 @@
 
 namespace quorate::server {
 
+extern const backup::Format gossip_backup;
+
 [[nodiscard]] std::expected<node::MakeStateful, std::string> gossip_group(const Config& node,
                                                                           const Keyspace& keyspace);
 [[nodiscard]] std::unique_ptr<BareService> serve_gossip(const Premises& premises, node::Stateful& group);

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "consul/service/consul_servers.h"
-#include "replica/state_inspection.h"
 
 namespace quorate::server {
 namespace {
@@ -103,17 +102,6 @@ void change_redis(const Served& served, const api::redis::Change& change, api::r
                     changed = std::unexpected("too few voters would answer after this change");
                   done(std::move(changed));
                 });
-}
-
-void RedisLogBackend::begin_backup(BackupBegun done) {
-  served_.keyspace.read(
-      replicated_log::ReadMode::quorum,
-      [this, alive = alive_, done = std::move(done)](const replica::Outcome<Index>& outcome) mutable {
-        if (!*alive) return;
-        if (!outcome) return done(std::unexpected(outcome.error()));
-        done(api::redis::backup_of(served_.keyspace.engine().snapshot(),
-                                   std::make_unique<replica::StateInspection>(model().inspection())));
-      });
 }
 
 }  // namespace quorate::server

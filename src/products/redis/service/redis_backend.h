@@ -26,7 +26,12 @@ class RedisLogBackend final : public api::redis::Backend {
   void change(const api::redis::Change& change, Changed done) override {
     change_redis(served_, change, std::move(done));
   }
-  void begin_backup(BackupBegun done) override;
+  [[nodiscard]] backup::StreamPtr backup_file(backup::Label label) override {
+    return backup::of_log(served_.keyspace, std::move(label));
+  }
+  [[nodiscard]] backup::Label backup_label() const override {
+    return backup::label_for(served_.node, served_.config, false);
+  }
 
  private:
   struct LongRead {

@@ -88,6 +88,9 @@ class RedisKeyspace final : public Service {
     listeners_.shutdown(std::move(done));
   }
   runtime::Keyspace& keyspace() override { return served_.keyspace; }
+  backup::StreamPtr begin_backup(backup::Label label) override {
+    return backend_->backup_file(std::move(label));
+  }
 
  private:
   void write_metrics(std::string& out) const {

@@ -13,6 +13,8 @@ class Backend;
 
 namespace quorate::server {
 
+extern const backup::Format redis_backup;
+
 [[nodiscard]] std::unique_ptr<models::Model> make_redis_model(std::uint64_t answer_bytes);
 [[nodiscard]] std::unique_ptr<Service> serve_redis(const Served& served);
 // With values that merge. It is ready when `serves` says so, whether its log has a leader or not.

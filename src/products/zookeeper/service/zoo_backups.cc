@@ -2,16 +2,15 @@
 
 #include <algorithm>
 
-#include "replica/state_inspection.h"
 #include "zookeeper/model/extensions.h"
 #include "zookeeper/model/jute.h"
+#include "zookeeper/model/tables.h"
 
 namespace quorate::server {
 namespace {
 
 namespace znode = models::znode;
 
-constexpr std::size_t backup_piece_bytes = 128U << 10U;  // other clients wait while a piece is made
 constexpr std::size_t most_backups = 4;
 
 std::string refuse_backup(std::string_view why) {
@@ -20,44 +19,67 @@ std::string refuse_backup(std::string_view why) {
 
 }  // namespace
 
-std::string ZooBackups::next_piece(runtime::Keyspace& keyspace, const znode::Request& request) {
+static_assert(znode::table::meta == backup::summary_table);
+
+// Every tree of znodes has that row. etcd's model can not have it: its keys in that table have another
+// length.
+const backup::Format zookeeper_backup{
+    .marks =
+        [](storage::Table table, std::string_view key) {
+          static const std::string mark = znode::child_key("/", "zookeeper");
+          return table == znode::table::children && key == mark;
+        },
+    .summary =
+        [](storage::Engine& small, const backup::RowCounts&) {
+          const auto tree = znode::load_state(small);
+          return backup::Summary{tree.zxid, static_cast<std::uint64_t>(tree.nodes)};
+        },
+    .has_login =
+        [](const Keyspace& config) {
+          const auto& own = config.zookeeper;
+          return !own.skip_acl && !(own.super_digest.empty() && own.super_subject.empty());
+        }};
+
+void ZooBackups::next_piece(const Served& served, const znode::Request& request,
+                            std::function<void(std::string)> done) {
   // A backup holds every node whatever its ACL, and the passwords of all sessions.
   if (std::ranges::count(request.identities, znode::super_identity()) == 0)
-    return refuse_backup(
-        "only the super user may take a backup: set a superDigest, and use --user super:PASSWORD");
+    return done(refuse_backup(
+        "only the super user may take a backup: set a superDigest, and use --user super:PASSWORD"));
   const auto asked = znode::jute::decode<znode::BackupRequest>(request.body.view());
-  if (!asked) return refuse_backup("the request has no offset");
+  if (!asked) return done(refuse_backup("the request has no offset"));
+  const std::int64_t session = request.session;
+  auto held = by_session_.find(session);
+  if (held != by_session_.end() && held->second.offset < 0)
+    return done(refuse_backup("the last piece that this session asked for is not made yet"));
   if (asked->offset == 0) {
-    by_session_.erase(request.session);
+    by_session_.erase(session);
     if (by_session_.size() >= most_backups)
-      return refuse_backup("too many backups are open at this server; try again in a minute");
-    auto inspection = std::make_unique<replica::StateInspection>(keyspace.model().inspection());
-    by_session_.emplace(request.session, Reading{.writer = storage::BackupWriter(keyspace.engine().snapshot(),
-                                                                                 std::move(inspection))});
+      return done(refuse_backup("too many backups are open at this server; try again in a minute"));
+    auto file = backup::of_log(served.keyspace, backup::label_for(served.node, served.config, false));
+    held = by_session_.emplace(session, Reading{std::move(file)}).first;
   }
-  auto held = by_session_.extract(request.session);
-  if (!held || held.mapped().offset != asked->offset)
-    return refuse_backup("the backup was interrupted; take a new one");
-  Reading& reading = held.mapped();
-  std::string piece;
-  reading.writer.fill(piece, backup_piece_bytes);
-  if (const auto& flaw = reading.writer.flaw())
-    return refuse_backup("this server's state is damaged: " + *flaw);
-  reading.checksum.add(piece);
-  reading.offset += std::ssize(piece);
-  reading.last_read = std::chrono::steady_clock::now();
-  const bool last = reading.writer.done();
-  if (last) {
-    piece += reading.checksum.sum();
-  } else {
-    by_session_.insert(std::move(held));
+  if (held == by_session_.end() || held->second.offset != asked->offset) {
+    by_session_.erase(session);
+    return done(refuse_backup("the backup was interrupted; take a new one"));
   }
-  return znode::jute::encode(znode::BackupResponse{.piece = piece, .last = last});
+  Reading& reading = held->second;
+  reading.offset = -1;
+  reading.file->next(
+      [this, &reading, session, offset = asked->offset, done = std::move(done)](const backup::Next& piece) {
+        reading.offset = offset + (piece ? std::ssize(piece->bytes) : 0);
+        reading.last_read = std::chrono::steady_clock::now();
+        if (!piece || piece->last) by_session_.erase(session);
+        done(piece ? znode::jute::encode(znode::BackupResponse{.piece = piece->bytes, .last = piece->last})
+                   : refuse_backup(piece.error().message));
+      });
 }
 
 void ZooBackups::drop_idle() {
   const auto oldest = std::chrono::steady_clock::now() - 1min;
-  std::erase_if(by_session_, [oldest](const auto& each) { return each.second.last_read < oldest; });
+  std::erase_if(by_session_, [oldest](const auto& each) {
+    return each.second.offset >= 0 && each.second.last_read < oldest;
+  });
 }
 
 }  // namespace quorate::server

@@ -165,7 +165,9 @@ void ZooEnsemble::administer(znode::Request request, replica::Done done) {
         if (!fresh) return job->done(std::unexpected(fresh.error()));
         const auto type = static_cast<znode::OpCode>(job->request.type);
         if (type == znode::backup_op)
-          return reply(*job, znode::Error::ok, backups_.next_piece(served_.keyspace, job->request));
+          return backups_.next_piece(served_, job->request, [this, job](std::string response) {
+            reply(*job, znode::Error::ok, std::move(response));
+          });
         type == znode::OpCode::reconfig ? check(job) : change_protocol(job);
       }));
 }
