@@ -141,7 +141,6 @@ def a_lost_machine_is_replaced_and_a_backup_is_restored() -> None:
         stop(third.process)  # now nothing is final without the new node
         shutil.copytree(network.folder / third.name, network.folder / 'backup')
         assert new.send(ALICE.sign(1, COUNTER, data=word(1)))['logs'][0]['data'] == word(6)
-        assert 'copy its data directory' in quorate('snapshot', 'save', network.folder / 'file', '--model', 'ethereum', '--endpoints', first.url).stderr
         assert 'node.peers' in first.refusal('quorate_removeMember', f'127.0.0.1:{third.peer}')
 
         stop(*(node.process for node in network.nodes))

@@ -7,7 +7,7 @@ quorate_library(verbs
     cluster/pool.cc cluster/pool_keyspaces.cc cluster/survey.cc
     ${SOURCES}/products/zookeeper/verbs/export_zookeeper.cc ${SOURCES}/products/etcd/verbs/import.cc ${SOURCES}/products/consul/verbs/import_consul.cc ${SOURCES}/products/zookeeper/verbs/import_zookeeper.cc ${SOURCES}/products/etcd/verbs/mirror.cc ${SOURCES}/host/command/new_file.cc data/snapshot.cc
     ${SOURCES}/products/redis/verbs/redis_snapshot.cc ${SOURCES}/products/redis/verbs/redis_session.cc
-    ${SOURCES}/host/command/snapshot_files.cc ${SOURCES}/host/command/progress.cc data/whole_cluster.cc
+    ${SOURCES}/host/command/snapshot_files.cc ${SOURCES}/host/command/progress.cc data/into_pool.cc data/save.cc data/whole_cluster.cc
     dev/dev_plan.cc dev/place.cc
     doctor/doctor.cc
     ${SOURCES}/host/command/help/advice.cc ${SOURCES}/host/command/help/completion.cc ${SOURCES}/host/command/help/described.cc ${SOURCES}/host/command/help/help.cc ${SOURCES}/host/command/help/suggest.cc

@@ -20,8 +20,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
+constexpr const char* incomplete_suffix = ".incomplete";  // of a backup that lacks some keyspaces
+
 // The oldest first. What somebody has renamed is no backup of ours, and stays.
-std::vector<std::string> backups_in(const std::string& directory) {
+std::vector<std::string> backups_in(const std::string& directory, const std::string& suffix = {}) {
   const auto shape = [](std::string name) {
     std::ranges::replace_if(name, [](char c) { return c >= '0' && c <= '9'; }, '0');
     return name;
@@ -29,7 +31,7 @@ std::vector<std::string> backups_in(const std::string& directory) {
   std::vector<std::string> names;
   for (const auto& entry : fs::directory_iterator(directory)) {
     const std::string name = entry.path().filename().string();
-    if (shape(name) == shape(time_as_name())) names.push_back(name);
+    if (shape(name) == shape(time_as_name() + suffix)) names.push_back(name);
   }
   std::ranges::sort(names);
   return names;
@@ -77,21 +79,29 @@ void check_stopped(const Spec& spec) {
 
 int back_up(const Spec& spec, const std::string& directory, std::size_t kept) {
   erase_halves(directory);
-  const std::string name = time_as_name();
-  const std::string half = directory + "/" + name + "-" + spec.name + ".part";
-  if (const int code = snapshot(words_to_save(spec, half)); code != kOk) {
+  const std::string time = time_as_name();
+  const std::string half = directory + "/" + time + "-" + spec.name + ".part";
+  const int code = snapshot(words_to_save(spec, half));
+  if (code != kOk && !fs::exists(half + "/incomplete.json")) {
     fs::remove_all(half);
     return code;
   }
+  // One keyspace that fails every night must not leave the others without a backup. Incomplete backups are
+  // counted apart, so that they never displace a complete one.
+  const std::string suffix = code == kOk ? "" : incomplete_suffix;
+  const std::string name = time + suffix;
   fs::rename(half, directory + "/" + name);
   if (const auto synced = storage::sync_directory_at(directory); !synced)
     throw Failure{kIo, synced.error().what};
-  std::vector<std::string> names = backups_in(directory);
+  std::vector<std::string> names = backups_in(directory, suffix);
   std::erase(names, name);  // whatever the clock says
   for (; names.size() >= kept; names.erase(names.begin())) fs::remove_all(directory + "/" + names.front());
+  for (const std::string& older : backups_in(directory, incomplete_suffix)) {
+    if (code == kOk) fs::remove_all(fs::path(directory) / older);
+  }
   print(fmt::format("The backup is {}. Earlier ones: {}\n", name,
                     names.empty() ? "none" : fmt::format("{}", fmt::join(names, ", "))));
-  return kOk;
+  return code;
 }
 
 // The old cluster is untouched until the record names the new one.
@@ -108,8 +118,10 @@ int restore(const Spec& spec, const std::string& directory, std::string name) {
   fs::remove_all(fresh);
   if (const auto written = storage::write_durably(file, founder_text(spec, 0, fresh)); !written)
     throw Failure{kIo, written.error().what};
-  const int code = snapshot({"restore", directory + "/" + name, "--config", file,
-                             "--bump-revision=1000000000", "--mark-compacted"});
+  std::vector<std::string> words{"restore", directory + "/" + name,       "--config",
+                                 file,      "--bump-revision=1000000000", "--mark-compacted"};
+  if (name.ends_with(incomplete_suffix)) words.emplace_back("--incomplete");
+  const int code = snapshot(std::move(words));
   fs::remove(file);
   if (code != kOk) return code;
   check_stopped(spec);

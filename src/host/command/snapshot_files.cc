@@ -70,6 +70,11 @@ backup::Status verified_status(const std::string& path, bool checked) {
   return std::move(*status);
 }
 
+void check_bump_revision(const RestoreOptions& options) {
+  if (options.mark_compacted != (options.bump_revision > 0))
+    throw Failure{kBadArguments, "--bump-revision and --mark-compacted are given together, or neither is"};
+}
+
 void warn_if_behind(const std::string& path, const std::optional<backup::Label>& label) {
   if (!label || !label->may_be_behind) return;
   print_warning(fmt::format(
@@ -113,8 +118,7 @@ server::Config configuration(const RestoreOptions& options) {
 void add_restore_options(CLI::App& app, RestoreOptions& options) {
   app.add_option("path", options.path, "the file to read, or the directory of `save --all`")->required();
   add_node_options(app, options);
-  app.add_flag("--incomplete", options.incomplete,
-               "restore the remaining live keys of an incomplete snapshot");
+  app.add_flag("--incomplete", options.incomplete, "restore what an incomplete file or directory has");
   app.add_flag("--skip-hash-check", options.skip_hash_check,
                "take a file without a checksum: a copy of etcd's member/snap/db");
   app.add_option("--bump-revision", options.bump_revision,
@@ -154,8 +158,7 @@ bool names_node(const CLI::App& app) {
 int restore_snapshot(const Command& command, const CLI::App& app, const RestoreOptions& options) {
   if (!names_node(app))
     throw Failure{kBadArguments, "name the node: --config FILE, or --name and --data-dir"};
-  if (options.mark_compacted != (options.bump_revision > 0))
-    throw Failure{kBadArguments, "--bump-revision and --mark-compacted are given together, or neither is"};
+  check_bump_revision(options);
   if (std::error_code ignored; std::filesystem::is_directory(options.path, ignored))
     return restore_cluster(command, options);
   const server::Config config = configuration(options);

@@ -30,6 +30,7 @@ void add_node_options(CLI::App& app, RestoreOptions& options);
 [[nodiscard]] server::RestoreOptions options_with_progress(const RestoreOptions& options);
 // Reads and verifies the whole file, and shows the progress of that. Throws Failure.
 [[nodiscard]] backup::Status verified_status(const std::string& path, bool checked = true);
+void check_bump_revision(const RestoreOptions& options);  // throws Failure
 void warn_if_behind(const std::string& path, const std::optional<backup::Label>& label);
 int restore_snapshot(const Command& command, const CLI::App& app, const RestoreOptions& options);
 int snapshot_status(const Command& command, const std::string& path);

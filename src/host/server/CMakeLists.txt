@@ -18,7 +18,7 @@ quorate_library(server
   SOURCES
     ${SOURCES}/products/etcd/service/etcd_keyspace.cc identify.cc listeners.cc logless.cc metrics.cc models.cc replicas.cc restore.cc server.cc services.cc
     shutdown.cc
-    ../backup/file.cc ../backup/log.cc
+    ../backup/calls.cc ../backup/downloads.cc ../backup/file.cc ../backup/log.cc ../backup/restorer.cc
     ${SOURCES}/products/consul/service/consul_backup.cc ${SOURCES}/products/etcd/service/etcd_backup.cc
     ${SOURCES}/products/ethereum/service/ethereum_backup.cc ${SOURCES}/products/redis/service/redis_backup.cc
     far/far_keyspace.cc far/place_text.cc
@@ -37,7 +37,7 @@ quorate_library(server
   DEPENDS quorate_server_config quorate_registry quorate_runtime quorate_tls quorate_etcd_model quorate_etcd_exchange quorate_etcd_api quorate_znode_model quorate_zookeeper_api
           quorate_consul_api quorate_consul_checks quorate_dns quorate_xds quorate_redis_api quorate_ethereum_api
           quorate_http quorate_etcd_proto quorate_cluster quorate_joining quorate_pool_protocols quorate_relay quorate_eventual quorate_ledger
-          quorate_shard quorate_backup
+          quorate_shard quorate_backup quorate_backup_proto
           quorate_admin quorate_observatory quorate_subjects)
 quorate_seldom_runs(quorate_server_config)
 quorate_seldom_runs(quorate_server)

@@ -235,6 +235,7 @@ std::expected<runtime::Restored, std::string> restore_all(const Config& config,
       const auto keyspace = keyspace_of(each.spec, config);
       if (!keyspace) return std::unexpected(it + keyspace.error());
       RestoreOptions its = options;
+      its.incomplete = false;  // that is said of the directory, and each file is whole
       if (keyspace->model != "etcd") its.passed_revisions = 0;
       auto how = plan_restore(config, *keyspace, each.file, its);
       if (!how) return std::unexpected(it + how.error());

@@ -9,6 +9,7 @@
 #include <map>
 #include <string>
 
+#include "backup/access.h"
 #include "backup/format.h"
 #include "backup/log.h"
 #include "config/config.h"
@@ -71,6 +72,7 @@ struct Premises {
   Observatory* observatory = nullptr;
   bool runs_pool = false;
   quorate::admin::PoolAdmin* admin = nullptr;
+  backup::Access* backups = nullptr;
 };
 
 // What a service is made for. All that it refers to outlives it.
@@ -87,12 +89,13 @@ struct Served {
   cluster::Pool* pool = nullptr;               // null: this node can be in none
   std::function<bool()> managed = [] { return false; };  // a pool chooses its members
   Observatory* observatory = nullptr;                    // of the dashboard
+  backup::Access* backups = nullptr;
 
   // The keyspace's reactor. The service runs there, and may only look at the node (node/lane.h).
   [[nodiscard]] boost::asio::io_context& io() const { return runtime::Node::context_of(keyspace); }
   [[nodiscard]] Premises premises() const {
     return {node,      node_config, config,  io(),        answer_bytes,     descriptors, door,
-            &keyspace, pool,        managed, observatory, admin != nullptr, admin};
+            &keyspace, pool,        managed, observatory, admin != nullptr, admin,       backups};
   }
 };
 

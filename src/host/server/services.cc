@@ -7,6 +7,7 @@
 #include <boost/asio/post.hpp>
 #include <spdlog/spdlog.h>
 
+#include "backup/restorer.h"
 #include "cluster/shard_groups.h"
 #include "cluster/witnesses.h"
 #include "config/keyspace_text.h"
@@ -34,10 +35,15 @@ Services::Services(runtime::Node& node, cluster::Pool* pool, const Config& confi
   if (pool_ == nullptr) return;
   admin_ = std::make_unique<Admin>(node.context(), *pool_, config);
   pool_->listen(this);
+  restorer_ = std::make_unique<backup::Restorer>(
+      node, *pool_, config, [this](const quoratepb::PoolCreate& asked) { return admin_->creation(asked); });
 }
 
 Services::~Services() {
   if (pool_ != nullptr) pool_->listen(nullptr);
+  for (const auto& [key, its] : entrances_) {
+    if (its.serving) downloads_.service_stops(its.serving->backups);
+  }
 }
 
 // A keyspace that is dropped and created again is another. One of a file has its door before there is a pool.
@@ -128,7 +134,8 @@ std::expected<void, std::string> Services::serve(Entrance& its, runtime::Keyspac
                       .admin = runs_pool(config, config_) ? admin_.get() : nullptr,
                       .pool = pool_,
                       .managed = managed,
-                      .observatory = observatory_.get()};
+                      .observatory = observatory_.get(),
+                      .backups = backups_of(serving, config)};
   serving.replica = &replica;
   if (const Logless* logless = find_logless(config.protocol)) {
     serving.service =
@@ -149,7 +156,8 @@ std::expected<void, std::string> Services::serve_alone(Entrance& its, const Keys
                           .io = node_.context(),
                           .answer_bytes = shares_.memory.answers,
                           .descriptors = shares_.descriptors.clients,
-                          .observatory = observatory_.get()};
+                          .observatory = observatory_.get(),
+                          .backups = backups_of(*its.serving, config)};
   its.serving->service =
       find_logless(config.protocol)->serve(premises, *node_.stateful().at(node::keyspace_id(config.name)));
   return open(*its.serving);
@@ -159,7 +167,22 @@ node::Lane& Services::lane_of(const Serving& serving) const {
   return serving.replica != nullptr ? serving.replica->lane() : node_.lanes().home();
 }
 
+backup::Access* Services::backups_of(Serving& serving, const Keyspace& config) {
+  serving.backups = {.downloads = &downloads_, .restorer = restorer_.get(), .config = &config};
+  return &serving.backups;
+}
+
+const backup::Access* Services::served_backups(const std::string& keyspace) const {
+  for (const auto& [key, its] : entrances_) {
+    if (its.name == keyspace && its.serving && !its.serving->stopping && its.serving->backups.has_login)
+      return &its.serving->backups;
+  }
+  return nullptr;
+}
+
 std::expected<void, std::string> Services::open(Serving& serving) {
+  serving.backups.lane = &lane_of(serving);
+  serving.backups.service = serving.service.get();
   if (auto listening = serving.service->listen(); !listening) return listening;
   serving.service->start([awaited = std::weak_ptr(serving.awaited), &home = node_.lanes().home()] {
     home.run([awaited] {
@@ -229,6 +252,7 @@ void Services::stop(Serving& serving, std::function<void()> done) {
     };
   }
   if (std::exchange(serving.stopping, true)) return;
+  downloads_.service_stops(serving.backups);
   serving.awaited->reset();
   const node::Lane::Visit visit(lane_of(serving));
   serving.service->shutdown([this, &serving] {

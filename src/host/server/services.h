@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 
+#include "backup/downloads.h"
 #include "cluster/pool.h"
 #include "etcd/service/shard/disk_watch.h"
 #include "relay/relay.h"
@@ -36,6 +37,7 @@ class Services final : private cluster::Listener {
   // A service outlives its shutdown, because its replica may hold its completions.
   struct Serving {
     std::unique_ptr<const Keyspace> config;  // but for one of the file
+    backup::Access backups;
     std::unique_ptr<BareService> service;
     runtime::Keyspace* replica = nullptr;  // null where the keyspace has no log
     std::shared_ptr<std::shared_ptr<void>> awaited =
@@ -63,6 +65,8 @@ class Services final : private cluster::Listener {
   [[nodiscard]] std::expected<void, std::string> serve_alone(Entrance& entrance, const Keyspace& config);
   [[nodiscard]] std::expected<void, std::string> open(Serving& serving);
   [[nodiscard]] node::Lane& lane_of(const Serving& serving) const;
+  [[nodiscard]] backup::Access* backups_of(Serving& serving, const Keyspace& config);
+  [[nodiscard]] const backup::Access* served_backups(const std::string& keyspace) const;
   void follow(const cluster::KeyspaceRow& row);
   void tend_agent(Entrance& entrance);
   void watch_nodes();
@@ -71,8 +75,13 @@ class Services final : private cluster::Listener {
 
   void changed() override;
   void closing(runtime::Keyspace& keyspace, std::function<void()> done) override;
-  void told(NodeId from, const Bytes& message) override { relay_.receive(from, message); }
-  void link_lost(NodeId node) override { relay_.disconnected(node); }
+  void told(NodeId from, const Bytes& message) override {
+    if (!downloads_.receive(from, message)) relay_.receive(from, message);
+  }
+  void link_lost(NodeId node) override {
+    relay_.disconnected(node);
+    downloads_.link_lost(node);
+  }
 
   runtime::Node& node_;
   cluster::Pool* pool_;
@@ -82,6 +91,9 @@ class Services final : private cluster::Listener {
   relay::Relay relay_;
   std::unique_ptr<Observatory> observatory_;
   std::unique_ptr<Admin> admin_;
+  backup::Downloads downloads_{node_, pool_,
+                               [this](const std::string& name) { return served_backups(name); }};
+  std::unique_ptr<backup::Restorer> restorer_;
   std::map<Key, Entrance> entrances_;
   std::optional<Vigil> vigil_;
   std::optional<DiskWatch> disk_watch_;  // once there are shards

@@ -16,6 +16,11 @@ class Admin final : public admin::PoolAdmin {
 
   void survey(const quoratepb::PoolSurveyRequest& request, Surveyed done) override;
   void change(const quoratepb::PoolChangeRequest& request, Changed done) override;
+  // Checks a new keyspace as change() does, and returns the command that would create it.
+  [[nodiscard]] std::expected<cluster::Change, std::string> creation(
+      const quoratepb::PoolCreate& asked) const {
+    return create(asked);
+  }
 
  private:
   using Asked = std::expected<cluster::Change, std::string>;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "backup/restorer.h"
 #include "cluster/rules.h"
 #include "cluster/shard_groups.h"
 #include "config/keyspace_text.h"
@@ -79,6 +80,8 @@ std::expected<void, std::string> add_pool(runtime::NodeConfig& node, const Confi
                               -> std::expected<runtime::KeyspaceConfig, std::string> {
                             if (cluster::ShardGroup::of(row.spec))
                               return shard_seat_config(row.spec, config, shares);
+                            if (auto taken = backup::take_prepared_state(config.data, row); !taken)
+                              return std::unexpected(taken.error());
                             auto keyspace = keyspace_of(row.spec, config);
                             if (!keyspace) return std::unexpected(keyspace.error());
                             auto seat = seat_config(*keyspace, shares);

@@ -162,7 +162,8 @@ std::unique_ptr<BareService> serve_gossip(const Premises& premises, node::Statef
                       .admin = premises.admin,
                       .pool = premises.pool,
                       .managed = premises.managed,
-                      .observatory = premises.observatory};
+                      .observatory = premises.observatory,
+                      .backups = premises.backups};
   auto& its = static_cast<eventual::Group&>(group);
   return serve_redis_by(
       served, [&its](const Served& lasting) { return std::make_unique<GossipBackend>(lasting, its); },
