@@ -8,7 +8,7 @@
 #include "backup/downloads.h"
 #include "backup/restorer.h"
 #include "backup/sender.h"
-#include "server/logless.h"
+#include "cluster/names.h"
 #include "server/models.h"
 #include "server/pool/report.h"
 

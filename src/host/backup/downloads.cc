@@ -50,7 +50,7 @@ constexpr Duration longest_silence = 2min;
 constexpr std::size_t most_lent = 8;  // each keeps a whole state from being compacted
 
 void send(cluster::Pool& pool, NodeId to, const Message& message) {
-  pool.tell(to, Bytes::adopt(std::string(prefix).append(codec::encode(message).view())));
+  pool.tell(to, Bytes::adopt(std::string(prefix) + codec::encode(message).str()));
 }
 
 }  // namespace wire
