@@ -62,9 +62,7 @@ void send_file(http::Call& call, const std::shared_ptr<bool>& places,
 bool keyspace_has_login(const admin::Service& service) {
   const server::Keyspace& config = service.premises().config;
   if (config.tls && config.tls->verify && !config.tls->certificate_optional) return true;
-  const Format& format = *(*server::find_data_model(config.model))->backup;
-  return format.has_login != nullptr ? format.has_login(config)
-                                     : service.subject().asks() != dashboard::Asks::nothing;
+  return service.subject().asks() != dashboard::Asks::nothing;
 }
 
 // The pool has no row for a keyspace that it can not place, such as a chain. It only knows which nodes serve

@@ -11,10 +11,6 @@
 
 #include "backup/stream.h"
 
-namespace quorate::server {
-struct Keyspace;
-}
-
 namespace quorate::backup {
 
 using Progress = std::function<void(std::uint64_t bytes)>;  // is told how much of a file has been read
@@ -36,8 +32,6 @@ struct Format {
   Summary (*summary)(storage::Engine& small, const RowCounts& rows) = nullptr;
   // The content of the file for a state that no node is serving. Null: the rows of the state as they are.
   StreamPtr (*content)(State state, std::unique_ptr<storage::Inspection> inspection) = nullptr;
-  // Whether a login is set for the operator. Null: whenever the keyspace asks its clients for a login.
-  bool (*has_login)(const server::Keyspace& config) = nullptr;
 
   // Only for protocols without a log.
   std::unique_ptr<storage::Inspection> (*inspection)() = nullptr;  // judges the rows of a file

@@ -77,6 +77,7 @@ struct Restorer::Job {
     const auto made =
         server::prepare_keyspace(config, keyspace, path, options, (directory / "state").string());
     if (!made) return made.error();
+    if (*made) login.Clear();
     std::filesystem::remove(path);
     for (const auto& each : {directory, directory.parent_path(), directory.parent_path().parent_path()}) {
       if (const auto synced = storage::sync_directory_at(each.string()); !synced) return synced.error().what;
@@ -89,7 +90,8 @@ struct Restorer::Job {
   }
 
   const std::uint64_t id = runtime::random_number();
-  cluster::Spec spec;  // with all the replicas that it is to have
+  cluster::Spec spec;                   // with all the replicas that it is to have
+  quoratepb::PoolChangeResponse login;  // that the pool gives the keyspace
   std::uint64_t size = 0;
   std::int64_t bump_revision = 0;
   std::filesystem::path directory;
@@ -113,7 +115,8 @@ Restorer::~Restorer() = default;
 // A request that will be refused founds no pool.
 void Restorer::begin(const quoratepb::BackupRestoreRequest& request, std::function<void(const State&)> done) {
   if (!pool_.founded()) {
-    if (const auto planned = plan_(request.keyspace()); !planned)
+    quoratepb::PoolChangeResponse login;
+    if (const auto planned = plan_(request.keyspace(), login); !planned)
       return done(std::unexpected(planned.error()));
   }
   pool_.refresh([this, request, done = std::move(done),
@@ -128,7 +131,8 @@ Restorer::State Restorer::accept(const quoratepb::BackupRestoreRequest& request)
                            "': wait, or ask another node");
   if (request.size() == 0 || request.bump_revision() < 0 || request.bump_revision() > std::int64_t{1} << 62U)
     return std::unexpected("the file is empty, or the revision is to be raised by too much");
-  const auto planned = plan_(request.keyspace());
+  quoratepb::PoolChangeResponse login;
+  const auto planned = plan_(request.keyspace(), login);
   if (!planned) return std::unexpected(planned.error());
   const auto effect = cluster::effect_of(*planned, pool_.atlas());
   if (!effect) return std::unexpected(effect.error());
@@ -142,6 +146,7 @@ Restorer::State Restorer::accept(const quoratepb::BackupRestoreRequest& request)
   job_ = std::make_shared<Job>(node_.context());
   const std::string id = fmt::format("{:016x}", job_->id);
   job_->spec = spec;
+  job_->login = login;
   job_->spec.settings = fmt::format("{}{}\n{}", restore_mark, id, spec.settings);
   job_->size = request.size();
   job_->bump_revision = request.bump_revision();

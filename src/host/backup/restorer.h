@@ -25,7 +25,8 @@ class Restorer {
  public:
   using State = std::expected<quoratepb::BackupRestoreState, std::string>;
   // Checks the request as `quorate keyspace create` does, and returns the command for the directory.
-  using Plan = std::function<std::expected<cluster::Change, std::string>(const quoratepb::PoolCreate&)>;
+  using Plan = std::function<std::expected<cluster::Change, std::string>(
+      const quoratepb::PoolCreate&, quoratepb::PoolChangeResponse& login)>;
 
   Restorer(runtime::Node& node, cluster::Pool& pool, const server::Config& config, Plan plan);
   ~Restorer();

@@ -207,13 +207,13 @@ std::expected<runtime::Restored, std::string> restore_node(const Config& config,
   return runtime::restore(*how);
 }
 
-std::expected<runtime::Restored, std::string> prepare_keyspace(const Config& config, const Keyspace& keyspace,
-                                                               const std::string& backup,
-                                                               const RestoreOptions& options,
-                                                               const std::string& path) {
+std::expected<bool, std::string> prepare_keyspace(const Config& config, const Keyspace& keyspace,
+                                                  const std::string& backup, const RestoreOptions& options,
+                                                  const std::string& path) {
   const auto how = plan_restore(config, keyspace, backup, options);
   if (!how) return std::unexpected(how.error());
-  return runtime::prepare_state(path, *how);
+  if (const auto made = runtime::prepare_state(path, *how); !made) return std::unexpected(made.error());
+  return false;
 }
 
 std::expected<runtime::Restored, std::string> restore_all(const Config& config,

@@ -26,18 +26,20 @@ struct RestoreOptions {
   std::function<void(const std::string&)> warn = nullptr;  // of what is restored, and will not work
   // Is told how many bytes of a file have been read.
   std::function<void(const std::string& file, std::uint64_t bytes)> progress = nullptr;
+  std::string policy = {};  // of the saved pool, as the directory stores it; empty: it had none
 };
 // Makes the data directory of the configured node from a snapshot that backup::status_of() has found good.
 [[nodiscard]] std::expected<runtime::Restored, std::string> restore_node(const Config& config,
                                                                          const std::string& backup,
                                                                          const RestoreOptions& options);
 
-// Makes the state that a new keyspace of a running pool begins with, at `path`.
-[[nodiscard]] std::expected<runtime::Restored, std::string> prepare_keyspace(const Config& config,
-                                                                             const Keyspace& keyspace,
-                                                                             const std::string& backup,
-                                                                             const RestoreOptions& options,
-                                                                             const std::string& path);
+// Makes the state that a new keyspace of a running pool begins with, at `path`. Returns true if that state
+// has users of its own, so that the first users of the keyspace's settings are not added.
+[[nodiscard]] std::expected<bool, std::string> prepare_keyspace(const Config& config,
+                                                                const Keyspace& keyspace,
+                                                                const std::string& backup,
+                                                                const RestoreOptions& options,
+                                                                const std::string& path);
 
 struct SavedKeyspace {
   cluster::Spec spec;

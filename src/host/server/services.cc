@@ -35,8 +35,8 @@ Services::Services(runtime::Node& node, cluster::Pool* pool, const Config& confi
   if (pool_ == nullptr) return;
   admin_ = std::make_unique<Admin>(node.context(), *pool_, config);
   pool_->listen(this);
-  restorer_ = std::make_unique<backup::Restorer>(
-      node, *pool_, config, [this](const quoratepb::PoolCreate& asked) { return admin_->creation(asked); });
+  restorer_ = std::make_unique<backup::Restorer>(node, *pool_, config,
+                                                 std::bind_front(&Admin::creation, admin_.get()));
 }
 
 Services::~Services() {

@@ -11,6 +11,7 @@ namespace quorate::cli {
 
 struct IntoPoolOptions {
   bool chosen = false;
+  bool open = false;
   std::string name;
   std::uint32_t port = 0;
   std::uint32_t replicas = 0;

@@ -161,6 +161,11 @@ Admin::Asked Admin::create(const quoratepb::PoolCreate& asked) const {
   return cluster::Create{std::move(spec)};
 }
 
+Admin::Asked Admin::creation(const quoratepb::PoolCreate& asked,
+                             quoratepb::PoolChangeResponse& /*response*/) const {
+  return create(asked);
+}
+
 Admin::Asked Admin::amend(const quoratepb::PoolAmend& asked) const {
   const cluster::KeyspaceRow* row = pool_.atlas().keyspace_named(asked.name());
   if (row == nullptr || row->serial == cluster::directory_serial) return no_keyspace(asked.name());

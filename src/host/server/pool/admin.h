@@ -18,9 +18,7 @@ class Admin final : public admin::PoolAdmin {
   void change(const quoratepb::PoolChangeRequest& request, Changed done) override;
   // Checks a new keyspace as change() does, and returns the command that would create it.
   [[nodiscard]] std::expected<cluster::Change, std::string> creation(
-      const quoratepb::PoolCreate& asked) const {
-    return create(asked);
-  }
+      const quoratepb::PoolCreate& asked, quoratepb::PoolChangeResponse& response) const;
 
  private:
   using Asked = std::expected<cluster::Change, std::string>;

@@ -8,7 +8,6 @@
 
 #include "ethereum/model/backup.h"
 #include "ethereum/service/chain_keyspace.h"
-#include "ethereum/service/ethereum_config.h"
 #include "ethereum/service/ethereum_keyspace.h"
 #include "storage/backup.h"
 
@@ -112,8 +111,6 @@ backup::Summary summary_of_ledger(storage::Engine& small, const backup::RowCount
   return {static_cast<std::int64_t>(extent.last_block), extent.transactions};
 }
 
-bool has_admin_token(const Keyspace& config) { return !config.ethereum->admin_token.empty(); }
-
 // The rows of Table::system tell how far the old node's log was, and would contradict the new node's.
 std::expected<std::uint64_t, std::string> restore_chain(const std::string& file, storage::Engine& state,
                                                         const backup::Progress& progress) {
@@ -144,8 +141,7 @@ backup::StreamPtr backup_of_chain(boost::asio::io_context& io, const ledger::Par
 
 static_assert(models::ethereum::table::meta == backup::summary_table);
 
-const backup::Format ethereum_backup{
-    .marks = &models::ethereum::is_mark, .summary = &summary_of_ledger, .has_login = &has_admin_token};
+const backup::Format ethereum_backup{.marks = &models::ethereum::is_mark, .summary = &summary_of_ledger};
 
 const backup::Format chain_backup{.summary = &summary_of_ledger,
                                   .inspection = []() -> std::unique_ptr<storage::Inspection> {

@@ -33,11 +33,6 @@ const backup::Format zookeeper_backup{
         [](storage::Engine& small, const backup::RowCounts&) {
           const auto tree = znode::load_state(small);
           return backup::Summary{tree.zxid, static_cast<std::uint64_t>(tree.nodes)};
-        },
-    .has_login =
-        [](const Keyspace& config) {
-          const auto& own = config.zookeeper;
-          return !own.skip_acl && !(own.super_digest.empty() && own.super_subject.empty());
         }};
 
 void ZooBackups::next_piece(const Served& served, const znode::Request& request,
