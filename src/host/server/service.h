@@ -9,6 +9,9 @@
 #include <map>
 #include <string>
 
+#include "backup/access.h"
+#include "backup/format.h"
+#include "backup/log.h"
 #include "config/config.h"
 #include "runtime/node.h"
 
@@ -44,11 +47,16 @@ class BareService {
   // What this node believes of the others. Every node is told; the leader's belief counts.
   virtual void nodes_are(const NodeStates& /*nodes*/) {}
   virtual void quota_changed() {}  // its Keyspace has the new one
+  // `label` is that of backup::label_for(). The stream must be destroyed before the service.
+  [[nodiscard]] virtual backup::StreamPtr begin_backup(backup::Label label) = 0;
 };
 
 class Service : public BareService {
  public:
   [[nodiscard]] virtual runtime::Keyspace& keyspace() = 0;
+  [[nodiscard]] backup::StreamPtr begin_backup(backup::Label label) override {
+    return backup::of_log(keyspace(), std::move(label));
+  }
 };
 
 // What a service without a replicated log is made for. Served explains the fields.
@@ -66,6 +74,7 @@ struct Premises {
   Observatory* observatory = nullptr;
   bool runs_pool = false;
   quorate::admin::PoolAdmin* admin = nullptr;
+  backup::Access* backups = nullptr;
 };
 
 // What a service is made for. All that it refers to outlives it.
@@ -84,12 +93,13 @@ struct Served {
   Observatory* observatory = nullptr;                    // of the dashboard
   const SpaceWatch* space = nullptr;                     // see why_no_room()
   bool reopened = false;                                 // it replaces a service whose settings have changed
+  backup::Access* backups = nullptr;
 
   // The keyspace's reactor. The service runs there, and may only look at the node (node/lane.h).
   [[nodiscard]] boost::asio::io_context& io() const { return runtime::Node::context_of(keyspace); }
   [[nodiscard]] Premises premises() const {
     return {node,      node_config, config,  io(),        answer_bytes,     descriptors, door,
-            &keyspace, pool,        managed, observatory, admin != nullptr, admin};
+            &keyspace, pool,        managed, observatory, admin != nullptr, admin,       backups};
   }
 };
 

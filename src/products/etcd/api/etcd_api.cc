@@ -19,6 +19,7 @@
 #include "etcd/api/pages.h"
 #include "etcd/api/receipts.h"
 #include "etcd/api/signed.h"
+#include "etcd/api/snapshot.h"
 #include "etcd/api/watch.h"
 #include "http/access.h"
 #include "http/grpc.h"
@@ -270,6 +271,7 @@ void EtcdApi::sign_tokens(std::shared_ptr<const Jwt> jwt) {
 }
 std::vector<std::string> EtcdApi::methods() const { return dispatcher_->methods(); }
 std::vector<std::pair<std::string, std::string>> EtcdApi::routes() const { return dispatcher_->routes(); }
+backup::StreamPtr EtcdApi::backup_content() { return snapshot_content(dispatcher_->core); }
 void EtcdApi::admit(const http::CallPtr& call, bool needs_root, std::function<void(http::Status)> done) {
   auto judge = [&callers = dispatcher_->core.callers, call, needs_root, done = std::move(done)] {
     if (call->open()) done(callers.admit(*call, needs_root ? Needs::root : Needs::user));

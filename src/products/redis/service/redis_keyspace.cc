@@ -91,6 +91,9 @@ class RedisKeyspace final : public Service {
   }
   void quota_changed() override { port_->settings.quota = served_.config.quota; }
   runtime::Keyspace& keyspace() override { return served_.keyspace; }
+  backup::StreamPtr begin_backup(backup::Label label) override {
+    return backend_->backup_file(std::move(label));
+  }
 
  private:
   void write_metrics(std::string& out) const {
