@@ -96,8 +96,7 @@ std::expected<void, std::string> Services::start(std::function<void()> ready) {
                              "': with what `keyspace set` has changed: " + wanted.error());
     }
     its.config = std::make_shared<Keyspace>(*std::move(wanted));
-    for (const std::string& setting : differing_keys(config, *its.config))
-      spdlog::info("keyspace {}: `keyspace set` overrides {}", config.name, setting);
+    log_overrides(*its.config);
     if (auto served = begin_serving(its, replica, awaited); !served) return served;
   }
   if (pool_ == nullptr) return {};

@@ -84,6 +84,7 @@ class Services final : private cluster::Listener {
   // In services_settings.cc.
   [[nodiscard]] const cluster::KeyspaceRow* row_of(Key key, const Entrance& entrance) const;
   [[nodiscard]] std::expected<Keyspace, std::string> wanted_config(Key key, const Entrance& entrance) const;
+  void log_overrides(const Keyspace& served) const;
   void note_files(Entrance& entrance) const;
   void configure(Key key, Entrance& entrance, std::expected<Keyspace, std::string> wanted,
                  bool files_changed);

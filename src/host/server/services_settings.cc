@@ -60,6 +60,16 @@ std::expected<Keyspace, std::string> Services::wanted_config(Key key, const Entr
   return *own;
 }
 
+// Else somebody who edits the file would wonder why that has no effect.
+void Services::log_overrides(const Keyspace& served) const {
+  const auto own = std::ranges::find(config_.keyspaces, served.name, &Keyspace::name);
+  const auto keys =
+      own != config_.keyspaces.end() ? differing_keys(*own, served) : std::vector<std::string>();
+  if (keys.empty()) return;
+  spdlog::info("keyspace {}: `keyspace set` overrides this node's own {}", served.name,
+               fmt::join(keys, ", "));
+}
+
 void Services::note_files(Entrance& its) const { its.files = stamp_of_files(*its.config); }
 
 // Where the new settings do not work, the service stops all the same: its old settings may let in clients
@@ -125,6 +135,7 @@ void Services::reload() {
   if (ending_) return;
   for (auto& [key, its] : entrances_) {
     auto wanted = wanted_config(key, its);
+    if (wanted) log_overrides(*wanted);
     const bool reads_files = wanted && (its.serving || its.agent);
     const bool files_changed = reads_files && stamp_of_files(*wanted) != its.files;
     const bool differs = !wanted || !its.config || !differing_keys(*its.config, *wanted).empty();

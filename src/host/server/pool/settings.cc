@@ -82,8 +82,8 @@ std::expected<void, std::string> check_new_keyspace(const cluster::Spec& spec, c
             fmt::format("keyspace '{}' has port {} at node {}", name, spec.port, node.machine.name));
     }
     if (std::ranges::count(node.machine.peer_urls, spec.port, &port_in) != 0)
-      return std::unexpected(
-          fmt::format("node {} listens for other nodes at port {}", node.machine.name, spec.port));
+      return std::unexpected(fmt::format("port {} is in use: node {} listens there for other nodes",
+                                         spec.port, node.machine.name));
   }
   return {};
 }
