@@ -23,6 +23,9 @@ quorate_library(verbs
   DEPENDS quorate_client quorate_mirror quorate_proxy quorate_server quorate_takeover quorate_tls boost_json fmt::fmt CLI11::CLI11 OpenSSL::Crypto)
 target_link_libraries(quorate_verbs PUBLIC quorate_consul_checks quorate_consul_files)
 quorate_seldom_runs(quorate_verbs)
+# The verbs that read the data directories of stopped nodes.
+quorate_library(recover_verbs SOURCES recover/recover.cc DEPENDS quorate_recovery quorate_verbs)
+quorate_seldom_runs(quorate_recover_verbs)
 # The binary: verbs of clients and servers behind one table.
 set(program main.cc ${SOURCES}/products/consul/verbs/consul_probe.cc dev/dev.cc dev/dev_buttons.cc dev/dev_probe.cc dev/dev_processes.cc ${SOURCES}/products/redis/verbs/redis_probe.cc serve/etcd_options.cc
             serve/join.cc serve/key.cc serve/serve.cc simulator.cc version.cc)
@@ -30,7 +33,7 @@ add_executable(quorate ${program})
 quorate_unity(quorate ${program})
 quorate_seldom_runs(quorate)
 target_compile_definitions(quorate PRIVATE QUORATE_VERSION="${PROJECT_VERSION}")
-target_link_libraries(quorate PRIVATE quorate_pod quorate_verbs quorate_server boost_json CLI11::CLI11 fmt::fmt)
+target_link_libraries(quorate PRIVATE quorate_pod quorate_recover_verbs quorate_verbs quorate_server boost_json CLI11::CLI11 fmt::fmt)
 quorate_use_precompiled(quorate)
 # The linker keeps the first copy of each inline function. These optimised copies must come before those of code that
 # seldom runs.

@@ -18,6 +18,7 @@ constexpr ClientVerb server_verbs[] = {
     {"dev", "start a local cluster", &dev},
     {"serve", "run one node of a cluster", &serve},
     {"pod", "run as a pod of the Helm chart", &pod_verb},
+    {"recover", "make a new cluster from what is left of one that has lost its majority", &recover},
     {"key", "a node's public key", &node_key},
 };
 constexpr ClientVerb other_verbs[] = {

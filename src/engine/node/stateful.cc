@@ -4,30 +4,12 @@
 #include <utility>
 
 #include "core/codec.h"
+#include "node/logged_rows.h"
 #include "node/node.h"
 #include "replica/generation.h"
 
 namespace quorate::node {
-
-// An entry of the log is a list of these.
-struct LoggedRow {
-  storage::Table table{};
-  bool erase = false;
-  Bytes key;
-  Bytes value;
-};
-BOOST_DESCRIBE_STRUCT(LoggedRow, (), (table, erase, key, value))
-
 namespace {
-
-// The last entry that the state holds. An engine may flush by itself, so it may be ahead of the log.
-constexpr const char* written_key = "node/written";
-
-Index written_in(const storage::Engine& state) {
-  std::string value;
-  if (!state.get(storage::Table::system, written_key, value)) return {};
-  return codec::decode<Index>(Bytes::adopt(std::move(value))).value_or(Index());
-}
 
 Index cut_of(const Recovered& log) { return log.snapshot ? log.snapshot->index : Index(); }
 Index end_of(const Recovered& log) {
@@ -81,13 +63,9 @@ void Stateful::replay() {
   last_ = end_of(opened_.log);
   for (const Entry& entry : std::exchange(opened_.log.log, {})) {
     if (entry.index <= written) continue;
-    const auto rows = codec::decode<std::vector<LoggedRow>>(entry.payload);
+    const auto rows = changes_of(entry);
     if (!rows) return node_->halt("keyspace '" + config().name + "': an entry of its log can not be read");
-    storage::Batch batch;
-    for (const LoggedRow& row : *rows)
-      batch.changes().push_back({row.table, row.erase, row.key.str(), row.value.str()});
-    batch.put(storage::Table::system, written_key, codec::encode(entry.index).str());
-    engine.write(batch);
+    engine.write(*rows);
     unflushed_bytes_ += entry.payload.size();
   }
   if (written <= last_) return;

@@ -23,12 +23,12 @@ namespace fs = std::filesystem;
 // Others' files in the same directory keep their owner: etcd's data, a configuration, lost+found.
 bool is_of_a_node(std::string_view name) {
   namespace wal = storage::wal;
-  constexpr std::string_view names[] = {"LOCK",      "identity",   "log",         "state",
-                                        "restoring", "node.key",   "member.keys", "foreign-files",
-                                        "fixtures",  "old-cluster"};
+  constexpr std::string_view names[] = {"LOCK",      "identity",    "log",         "state",
+                                        "restoring", "node.key",    "member.keys", "foreign-files",
+                                        "fixtures",  "old-cluster", "pool.seed"};
   return std::ranges::count(names, name) != 0 || name.starts_with("new-cluster.") ||
-         wal::parse_segment_name(name) || wal::parse_spare_name(name) || wal::parse_newest_name(name) ||
-         wal::parse_damaged_name(name);
+         name.starts_with("recovered-") || wal::parse_segment_name(name) || wal::parse_spare_name(name) ||
+         wal::parse_newest_name(name) || wal::parse_damaged_name(name);
 }
 
 // The owner may change the tree meanwhile. So each file is held by a descriptor, and no link is followed:

@@ -34,7 +34,7 @@ quorate_library(server
   DEPENDS quorate_server_config quorate_registry quorate_runtime quorate_tls quorate_etcd_model quorate_etcd_exchange quorate_etcd_api quorate_znode_model quorate_zookeeper_api
           quorate_consul_api quorate_consul_checks quorate_dns quorate_xds quorate_redis_api quorate_ethereum_api
           quorate_http quorate_etcd_proto quorate_cluster quorate_joining quorate_pool_protocols quorate_relay quorate_eventual quorate_ledger
-          quorate_shard
+          quorate_shard quorate_mergers
           quorate_observatory quorate_subjects)
 quorate_seldom_runs(quorate_server_config)
 quorate_seldom_runs(quorate_server)

@@ -2,21 +2,36 @@
 
 #include <algorithm>
 
+#include "ethereum/ledger/merge.h"
 #include "ethereum/service/chain_keyspace.h"
 #include "redis/ring/backup.h"
+#include "redis/ring/merge.h"
 #include "redis/service/gossip_keyspace.h"
 #include "registry/registry.h"
 
 namespace quorate::server {
+namespace {
+
+Logless chain_named(const char* name, std::size_t nodes) {
+  return {.name = name,
+          .model = "ethereum",
+          .nodes = nodes,
+          .group = &chain_group,
+          .serve = &serve_chain,
+          .merge = &ledger::merge_copies,
+          .go_on_alone = &go_on_alone_with_chain};
+}
+
+}  // namespace
 
 std::span<const Logless> logless_protocols() {
   static const std::vector<Logless> all = {
       // One line for each.
       {"gossip", "redis", 3, &gossip_group, &serve_gossip, &eventual::make_charter_model,
-       &eventual::marks_backup, &eventual::restore},
-      {"pow", "ethereum", 3, &chain_group, &serve_chain},
-      {"pos", "ethereum", 4, &chain_group, &serve_chain},
-      {"dpos", "ethereum", 4, &chain_group, &serve_chain},
+       &eventual::marks_backup, &eventual::restore, &eventual::merge_copies},
+      chain_named("pow", 3),
+      chain_named("pos", 4),
+      chain_named("dpos", 4),
   };
   return all;
 }

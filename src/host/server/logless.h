@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "node/stateful.h"
+#include "recovery/hooks.h"
 #include "server/service.h"
 
 namespace quorate::server {
@@ -29,6 +30,11 @@ struct Logless {
   // Their table 1 has a row for each key.
   bool (*marks_backup)(storage::Table table, std::string_view key) = nullptr;
   std::expected<std::uint64_t, std::string> (*restore)(const std::string& file, storage::Engine&) = nullptr;
+  // For `quorate recover`: how the states of several nodes become one, and what else a node needs to go on
+  // alone with that state.
+  recovery::MergeCopies merge = nullptr;
+  std::expected<recovery::Restart, std::string> (*go_on_alone)(const Config& node, const Keyspace& keyspace,
+                                                               const storage::Reader& state) = nullptr;
 };
 
 [[nodiscard]] std::span<const Logless> logless_protocols();

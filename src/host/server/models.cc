@@ -7,6 +7,7 @@
 #include "etcd/model/etcd_model.h"
 #include "etcd/service/etcd_keyspace.h"
 #include "etcd/service/shard/groups.h"
+#include "etcd/shard/merge.h"
 #include "ethereum/service/ethereum_keyspace.h"
 #include "redis/model/redis_model.h"
 #include "redis/service/redis_keyspace.h"
@@ -27,7 +28,7 @@ constexpr DataModel all_data_models[] = {
        // Larger answers go out in portions.
        return make_shardable_etcd(std::clamp<std::uint64_t>(answer_bytes / 4, 4U << 20U, 64U << 20U));
      },
-     &serve_as<EtcdKeyspace>},
+     &serve_as<EtcdKeyspace>, false, nullptr, 250ms, &shard::sharding},
     {"zookeeper",
      [](std::uint64_t) -> std::unique_ptr<models::Model> { return models::znode::ZnodeModel::create(); },
      &serve_as<ZookeeperKeyspace>},

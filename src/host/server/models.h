@@ -13,6 +13,10 @@
 #include "models/model.h"
 #include "server/service.h"
 
+namespace quorate::recovery {
+struct Sharding;
+}
+
 namespace quorate::server {
 
 struct DataModel {
@@ -22,7 +26,8 @@ struct DataModel {
   bool lists_nodes = false;  // its service wants to be told how they are
   // Runs at a node of a pool that does not serve the keyspace, until the result is dropped.
   std::shared_ptr<void> (*start_agent)(runtime::Node& node, const Config& config, Door& door) = nullptr;
-  Duration periodic_interval = 250ms;  // how often the leader's model is asked for a command
+  Duration periodic_interval = 250ms;            // how often the leader's model is asked for a command
+  const recovery::Sharding* sharding = nullptr;  // null: its keyspaces have no shards
 };
 
 [[nodiscard]] std::span<const DataModel> data_models();

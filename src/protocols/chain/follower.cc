@@ -35,6 +35,7 @@ Follower::Follower(Settings settings, const Recovered& recovered, Host* host)
           1, option_of(settings_, "block_ms",
                        static_cast<std::uint64_t>(settings_.round_trip * round_trips_a_slot / 1ms)))) {
   std::ranges::sort(settings_.members);
+  met_ = option_of(settings_, "alone", 0) != 0;  // the other members are lost, so it waits for none of them
   if (host_ == nullptr) {
     Stakes stakes;
     for (const NodeId node : settings_.members) stakes.push_back({node, stake(node)});

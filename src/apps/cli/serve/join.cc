@@ -12,6 +12,7 @@
 #include "consul/service/consul_client.h"
 #include "process/logging.h"
 #include "process/ownership.h"
+#include "recovery/forced.h"
 #include "server/server.h"
 
 namespace quorate::cli {
@@ -38,6 +39,7 @@ struct JoinFlags {
   std::string token_file;
   std::string rebuild_after;
   std::string log_format = "text";
+  bool force_new_cluster = false;
 
   void add_to(CLI::App& app) {
     auto& pool = config.pool;
@@ -83,6 +85,8 @@ struct JoinFlags {
         ->type_name("KEY=VALUE");
     app.add_option("--dashboard", config.dashboard, "what /ui allows: off, read or write (read)")
         ->check(CLI::IsMember({"off", "read", "write"}));
+    app.add_flag("--force-new-cluster", force_new_cluster,
+                 "go on alone after a majority is lost; may lose writes");
     app.add_option("--log-format", log_format, "text, or json")->check(CLI::IsMember({"text", "json"}));
     app.add_option("--log-level", config.log_level, "debug, info, warn or error")
         ->check(CLI::IsMember({"debug", "info", "warn", "error"}));
@@ -140,6 +144,10 @@ int serve_joined(std::vector<std::string> args) {
     return server::exit_failed;
   }
   const server::OwnerKeeper owner(flags.config.data, {});
+  if (const auto made = recovery::force_new_cluster(flags.config, flags.force_new_cluster); !made) {
+    std::fprintf(stderr, "quorate serve: %s\n", made.error().c_str());
+    return server::exit_failed;
+  }
   return server::run_server(flags.config);
 }
 

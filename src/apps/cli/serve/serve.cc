@@ -17,10 +17,10 @@
 #include "etcd/config/etcd_yaml.h"
 #include "process/logging.h"
 #include "process/ownership.h"
+#include "recovery/forced.h"
 #include "registry/registry.h"
 #include "server/logless.h"
 #include "server/models.h"
-#include "server/new_cluster.h"
 #include "server/server.h"
 
 namespace quorate::cli {
@@ -113,7 +113,7 @@ class Serve {
     const auto format = log_format_ == "json" ? server::LogFormat::json : server::LogFormat::text;
     auto set = server::set_up_logging(config->log_level, format, config->log_outputs);
     const server::OwnerKeeper owner(config->data, config->log_directory);
-    if (set) set = server::takeover::force_new_cluster(*config, force_new_cluster_);
+    if (set) set = recovery::force_new_cluster(*config, force_new_cluster_);
     if (!set) {
       std::fprintf(stderr, "quorate serve: %s\n", set.error().c_str());
       return server::exit_failed;

@@ -1,4 +1,4 @@
-// A pool that begins with data: from a backup, or from one node that goes on alone.
+// A pool that begins with data: from a backup, or from the directories of surviving nodes.
 #pragma once
 
 #include <span>
@@ -10,8 +10,21 @@
 
 namespace quorate::server {
 
-// The last `specs.size()` of `keyspaces` become those keyspaces of a new pool. Each gets a seat at every
-// first member, so that all members write the same; placement then takes away what is too much.
+struct RefoundedKeyspace {
+  cluster::KeyspaceRow row;  // only `spec`, `from_file` and `pinned` count
+  runtime::RestoreConfig* how = nullptr;
+  bool configured = false;  // the files of the first members have it, so its members are those nodes
+};
+
+// Makes `keyspaces` those of a new pool, and returns its first atlas, which is added to the log that `first`
+// describes. Each keyspace gets a replica at every first member, so that all members write the same atlas.
+// Placement then adds or removes replicas until there are as many as the keyspace wants. The pool has the
+// time-outs and the token of `like`.
+cluster::Delta refound_pool(const cluster::Head& like, std::span<const RefoundedKeyspace> keyspaces,
+                            runtime::RestoreConfig& first);
+
+// The same where the last `specs.size()` of `keyspaces` were created at run time. Without those, no pool is
+// founded.
 void refound_pool(const Config& config, const std::vector<cluster::Spec>& specs,
                   std::span<runtime::RestoreConfig> keyspaces);
 

@@ -5,9 +5,8 @@ quorate_library(takeover
     etcd_log.cc
     etcd_members.cc
     etcd_replay.cc
-    ${SOURCES}/host/server/new_cluster.cc
     ${SOURCES}/products/zookeeper/takeover/zookeeper_export.cc
     ${SOURCES}/products/zookeeper/takeover/zookeeper_import.cc
   DEPENDS boost_json quorate_core quorate_storage quorate_etcd_exchange quorate_etcd_api quorate_server quorate_zookeeper_files)
 quorate_seldom_runs(quorate_takeover)
-quorate_test(takeover SOURCES accepted_test.cc etcd_log_test.cc DEPENDS quorate_takeover)
+quorate_test(takeover SOURCES etcd_log_test.cc DEPENDS quorate_takeover)

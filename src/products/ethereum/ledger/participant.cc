@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "ethereum/ledger/dismissals.h"
+#include "ethereum/ledger/merge.h"
 #include "node/node.h"
 
 namespace quorate::ledger {
@@ -108,6 +109,7 @@ chain::Settings Participant::settings() const {
                                             {"hashes", setup_.miner ? hashes : 0},
                                             {"restless", setup_.hash_rate == 0 ? 1 : 0}})
     made.options[name] = std::to_string(value);
+  if (records().contains(alone_record)) made.options["alone"] = "1";
   return made;
 }
 
@@ -196,6 +198,7 @@ void Participant::timer(TimerId id) {
 
 void Participant::receive(NodeId from, const Bytes& frame) {
   if (!follows() || frame.size() > most_frame_bytes || !std::ranges::binary_search(members_, from)) return;
+  if (records().contains(alone_record)) record(alone_record, {});
   if (auto own = message_in(frame)) return hear(from, *std::move(own));
   auto message = codec::decode<chain::Follower::Message>(frame);
   if (!message) return;

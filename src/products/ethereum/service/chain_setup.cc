@@ -1,10 +1,14 @@
 // What a configuration tells the node of a chain.
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <fstream>
+#include <sstream>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include "ethereum/ledger/merge.h"
 #include "ethereum/ledger/participant.h"
 #include "ethereum/service/chain_keyspace.h"
 #include "ethereum/service/ethereum_config.h"
@@ -80,6 +84,43 @@ std::string take_own(const Ethereum& own, ledger::Setup& setup) {
   return key ? "" : "key_file: " + key.error();
 }
 
+// A recovery leaves its dismissals in the data directory, because genesis.json may be read-only. The file has
+// a line `BLOCK ADDRESS` for each.
+std::string take_recovered_dismissals(const std::string& path, models::ethereum::Terms& terms) {
+  std::ifstream file(path);
+  if (std::error_code error; !file)
+    return std::filesystem::exists(path, error) || error ? path + " can not be read" : "";
+  for (std::string line; std::getline(file, line);) {
+    std::istringstream words(line);
+    std::uint64_t block = 0;
+    std::string validator;
+    words >> block >> validator;
+    const auto address = api::ethereum::parse_address(validator);
+    if (block == 0 || !address)
+      return path + ": each line must hold the number of a block and the address of a validator";
+    terms.dismissals.emplace(block, *address);
+  }
+  return {};
+}
+
+std::expected<ledger::Setup, std::string> setup_of(const Config& node, const Keyspace& keyspace) {
+  const registry::Chain& chain = *registry::find_chain(keyspace.protocol);
+  const Ethereum& own = *keyspace.ethereum;
+  if (!keyspace.options.empty())
+    return std::unexpected(
+        "a chain has no options. What its nodes must agree on is in config.quorate of its genesis");
+  if (!node.members.contains(node.id))
+    return std::unexpected("a node of a chain needs an id, and must be among its peers");
+  auto setup = own.development ? for_development(chain, node) : of_genesis(chain, own.genesis);
+  if (!setup) return setup;
+  if (const std::string flaw = take_own(own, *setup); !flaw.empty())
+    return std::unexpected("keyspace.ethereum." + flaw);
+  const std::string recovered = node.data + "/" + recovery::restart_file(keyspace.name);
+  if (const std::string flaw = take_recovered_dismissals(recovered, setup->charter.terms); !flaw.empty())
+    return std::unexpected(flaw);
+  return setup;
+}
+
 }  // namespace
 
 std::expected<models::ethereum::SecretKey, std::string> key_in(const std::string& path) {
@@ -94,17 +135,8 @@ std::expected<models::ethereum::SecretKey, std::string> key_in(const std::string
 }
 
 std::expected<node::MakeStateful, std::string> chain_group(const Config& node, const Keyspace& keyspace) {
-  const registry::Chain& chain = *registry::find_chain(keyspace.protocol);
-  const Ethereum& own = *keyspace.ethereum;
-  if (!keyspace.options.empty())
-    return std::unexpected(
-        "a chain has no options. What its nodes must agree on is in config.quorate of its genesis");
-  if (!node.members.contains(node.id))
-    return std::unexpected("a node of a chain needs an id, and must be among its peers");
-  auto setup = own.development ? for_development(chain, node) : of_genesis(chain, own.genesis);
+  auto setup = setup_of(node, keyspace);
   if (!setup) return std::unexpected(setup.error());
-  if (const std::string flaw = take_own(own, *setup); !flaw.empty())
-    return std::unexpected("keyspace.ethereum." + flaw);
   for (const auto& [id, info] : node.members)
     setup->members.members.push_back({id, Role::voter, codec::encode(info)});
   setup->clock = [](Instant) {
@@ -114,6 +146,41 @@ std::expected<node::MakeStateful, std::string> chain_group(const Config& node, c
   return [setup = *std::move(setup)](node::Node& host, node::Opened opened) {
     return std::make_unique<ledger::Participant>(host, std::move(opened), setup);
   };
+}
+
+std::expected<recovery::Restart, std::string> go_on_alone_with_chain(const Config& node,
+                                                                     const Keyspace& keyspace,
+                                                                     const storage::Reader& state) {
+  auto setup = setup_of(node, keyspace);
+  if (!setup) return std::unexpected(setup.error());
+  recovery::Restart restart{.records = {{ledger::alone_record, Bytes::literal("1")}}};
+  if (setup->charter.power() == Power::work) {
+    if (!setup->miner)
+      restart.losses.emplace_back("This node does not mine, so no block comes until a miner joins.");
+    return restart;
+  }
+  std::set<ledger::Address> others = ledger::validators_in(state);
+  if (!setup->key || others.erase(setup->key->address()) == 0) {
+    return std::unexpected(
+        "this node has no validator's key, so no block would become final. Name the key of one validator in "
+        "keyspace.ethereum.key_file");
+  }
+  const std::uint64_t block = ledger::highest_block_in(state) + 1;
+  auto& dismissals = setup->charter.terms.dismissals;
+  std::vector<std::string> names;
+  for (const ledger::Address& validator : others) {
+    dismissals.emplace(block, validator);
+    names.push_back(api::ethereum::hex_data(validator.view()));
+  }
+  for (const auto& [from, validator] : dismissals)
+    restart.file += fmt::format("{} {}\n", from, api::ethereum::hex_data(validator.view()));
+  if (!names.empty()) {
+    restart.losses.push_back(
+        fmt::format("Block {} dismisses the other validators, whose owners can withdraw their stakes and "
+                    "stake again: {}.",
+                    block, fmt::join(names, ", ")));
+  }
+  return restart;
 }
 
 }  // namespace quorate::server
