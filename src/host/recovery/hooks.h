@@ -19,10 +19,11 @@ namespace quorate::recovery {
 
 using Records = std::map<RecordKey, Bytes>;
 
-// Both are for the operator. `kept` completes "Keeps ...", and each loss is a whole sentence.
+// The texts are for the operator. `kept` completes "Keeps ...", and each loss is a whole sentence.
 struct Findings {
   std::string kept{};
   std::vector<std::string> losses{};
+  std::uint64_t position = 0;  // for the label of a backup: the last entry, or the last final block
 };
 
 // One node's state of a keyspace that is no replicated log, with all of that node's log replayed.

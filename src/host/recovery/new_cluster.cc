@@ -93,7 +93,8 @@ void NewCluster::read_directories() {
     if (!directory.damage.empty())
       plan_.objections.push_back(
           fmt::format("Only the flushed states of {} are used. Reason: {}.", path, directory.damage));
-    if (survivors_->atlas().version() == 0 && std::filesystem::exists(path + "/pool.member"))
+    if (!directory.damage.empty() && survivors_->atlas().version() == 0 &&
+        std::filesystem::exists(path + "/pool.member"))
       plan_.objections.push_back(
           path + " was in a pool, whose list of keyspaces is lost. So are the keyspaces that it placed.");
     // An ensemble removes servers when it shrinks, and their data may be all that is left of it later.
@@ -274,7 +275,7 @@ runtime::RestoreConfig NewCluster::restore_of(const Kept& keyspace, const Locati
   how.model = [make = or_throw(server::find_data_model(data.model))->make] {
     return make(server::MemoryBudget().answers);
   };
-  how.fill = [copy_into, index = std::max(data.index, Index(1))](storage::Engine& engine) {
+  how.fill = [copy_into, index = std::max(Index(data.findings.position), Index(1))](storage::Engine& engine) {
     return runtime::Restored{index, copy_into(engine)};
   };
   return how;
@@ -328,7 +329,10 @@ void NewCluster::carry_out() {
   } else if (survivors_->atlas().version() == 0) {
     or_throw(runtime::restore_keyspaces(logs));
   } else {
-    cluster::Delta charter = server::refound_pool(survivors_->atlas().head(), pooled, first);
+    const cluster::Atlas& old = survivors_->atlas();
+    const cluster::KeyspaceRow* directory = old.keyspace(cluster::directory_serial);
+    cluster::Delta charter =
+        server::refound_pool(old.head(), pooled, first, directory != nullptr ? directory->spec.settings : "");
     write_seed(std::move(charter), or_throw(runtime::restore_keyspaces(logs)).cluster, built);
   }
   for (const Kept& keyspace : kept_) {

@@ -155,7 +155,7 @@ Replayed replay(const LogCopy& copy, std::unique_ptr<models::Model> model, std::
   if (const auto flaw = storage::inspect(state.engine(), inspection))
     throw std::runtime_error("the state is damaged: " + *flaw);
   or_throw(state.engine().flush());
-  return {state.applied().index, state.applied().epoch, state.applied().membership, skipped};
+  return {state.applied().index, state.applied().membership, skipped};
 }
 
 OpenState replay_stateful(const NodeDirectory& directory, KeyspaceId group, const std::string& state,

@@ -49,7 +49,6 @@ struct LogCopy {
 
 struct Replayed {
   Index index;
-  Epoch epoch;
   Membership members;
   std::uint64_t skipped = 0;  // slots without a value, in front of one that was applied
 };

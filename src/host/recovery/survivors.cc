@@ -231,8 +231,7 @@ void Survivors::salvage_log(Salvaged& keyspace, std::span<const ReplicaPlace> pl
     keyspace.state = best.state;
     keyspace.protocol = best.protocol->name;
     keyspace.changed_protocol = best.generation != 0;
-    keyspace.index = replayed.index;
-    keyspace.epoch = replayed.epoch;
+    keyspace.findings.position = replayed.index.value;
     keyspace.members = replayed.members;
     keyspace.findings.kept =
         fmt::format("the log up to entry {}, from {}", replayed.index.value, best.place.node);

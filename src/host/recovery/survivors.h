@@ -22,8 +22,6 @@ struct Salvaged {
   std::string protocol{};                     // that the data ran last
   const cluster::KeyspaceRow* row = nullptr;  // null: no pool knows the keyspace
   std::string state{};                        // in the scratch directory; empty: no copy is left
-  Index index{};                              // of a replicated log: the last entry that the state has
-  Epoch epoch{};
   Membership members{};
   bool changed_protocol = false;
   Findings findings{};

@@ -32,7 +32,7 @@ cluster::KeyspaceRow seat_at_first_members(const RefoundedKeyspace& keyspace, cl
 }  // namespace
 
 cluster::Delta refound_pool(const cluster::Head& like, std::span<const RefoundedKeyspace> keyspaces,
-                            runtime::RestoreConfig& first) {
+                            runtime::RestoreConfig& first, const std::string& policy) {
   replicated_log::Settings timing;
   timing.heartbeat = like.heartbeat;
   timing.election_timeout = like.election_timeout;
@@ -40,6 +40,7 @@ cluster::Delta refound_pool(const cluster::Head& like, std::span<const Refounded
       cluster::charter_of(first.identity.cluster, first_membership(first.identity), timing);
   charter.head.adapts = like.adapts;
   charter.head.token = like.token;
+  charter.keyspaces.front().spec.settings = policy;
   for (const RefoundedKeyspace& keyspace : keyspaces)
     charter.keyspaces.push_back(seat_at_first_members(keyspace, charter, first.identity));
   auto& records = first.groups[runtime::keyspace_id(cluster::Pool::group)];

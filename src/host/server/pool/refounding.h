@@ -19,9 +19,9 @@ struct RefoundedKeyspace {
 // Makes `keyspaces` those of a new pool, and returns its first atlas, which is added to the log that `first`
 // describes. Each keyspace gets a replica at every first member, so that all members write the same atlas.
 // Placement then adds or removes replicas until there are as many as the keyspace wants. The pool has the
-// time-outs and the token of `like`.
+// time-outs and the token of `like`. `policy` is the text that the directory's row has as its settings.
 cluster::Delta refound_pool(const cluster::Head& like, std::span<const RefoundedKeyspace> keyspaces,
-                            runtime::RestoreConfig& first);
+                            runtime::RestoreConfig& first, const std::string& policy = {});
 
 // The same where the last `specs.size()` of `keyspaces` were created at run time. Without those, no pool is
 // founded.

@@ -68,8 +68,8 @@ std::expected<recovery::Findings, std::string> merge_copies(std::span<const reco
                   best->node, highest_block_in(into) - height),
       {"Blocks that only the other nodes had are lost, and anybody who saw their transactions can send those "
        "again.",
-       fmt::format("You trust {}: its state is taken as it is, and no block is executed again.",
-                   best->node)}};
+       fmt::format("You trust {}: its state is taken as it is, and no block is executed again.", best->node)},
+      height};
 }
 
 std::uint64_t highest_block_in(const storage::Reader& state) {
