@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "node/stateful.h"
+#include "recovery/hooks.h"
 #include "server/service.h"
 
 namespace quorate::server {
@@ -26,6 +27,11 @@ struct Logless {
   // The model of a small replicated log that holds its members. With one they can change, and a pool can
   // place it. Without, they are the cluster's first members.
   std::unique_ptr<models::Model> (*members)() = nullptr;
+  // For `quorate recover`: how the states of several nodes become one, and what else a node needs to go on
+  // alone with that state.
+  recovery::MergeCopies merge = nullptr;
+  std::expected<recovery::Restart, std::string> (*go_on_alone)(const Config& node, const Keyspace& keyspace,
+                                                               const storage::Reader& state) = nullptr;
 };
 
 [[nodiscard]] std::span<const Logless> logless_protocols();

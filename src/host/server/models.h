@@ -13,6 +13,10 @@
 #include "models/model.h"
 #include "server/service.h"
 
+namespace quorate::recovery {
+struct Sharding;
+}
+
 namespace quorate::server {
 
 struct DataModel {
@@ -28,6 +32,7 @@ struct DataModel {
   std::string (*objection)(const Keyspace& keyspace) = nullptr;
   // The same for what only a new keyspace of a pool needs.
   std::string (*objection_to_new)(const Keyspace& keyspace) = nullptr;
+  const recovery::Sharding* sharding = nullptr;  // null: its keyspaces have no shards
 };
 
 [[nodiscard]] std::span<const DataModel> data_models();
