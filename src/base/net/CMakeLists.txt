@@ -1,4 +1,4 @@
-quorate_library(net SOURCES acceptor.cc address.cc connect.cc connection.cc dial.cc frame.cc introductions.cc join.cc peers.cc proofs.cc stream.cc
+quorate_library(net SOURCES acceptor.cc address.cc certificates.cc connect.cc connection.cc dial.cc frame.cc introductions.cc join.cc peers.cc proofs.cc stream.cc
                             login.cc lookup.cc quiet.cc dns.cc seeds.cc
                             socket_file.cc tls_stream.cc unified_stream.cc
                 DEPENDS quorate_core quorate_crypto quorate_storage quorate_tls OpenSSL::Crypto Boost::boost spdlog::spdlog Threads::Threads resolv)

@@ -75,6 +75,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void shrink() { reader_.shrink(); }  // only from within the owner's control()
   [[nodiscard]] bool open() const { return open_; }
   [[nodiscard]] const std::string& remote() const { return remote_; }
+  [[nodiscard]] std::optional<tls::ShownCertificate> certificate() const { return stream_->certificate(); }
   [[nodiscard]] Clock::time_point last_received() const { return last_received_; }
   [[nodiscard]] Clock::time_point opened() const { return opened_; }
 

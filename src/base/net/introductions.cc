@@ -87,6 +87,7 @@ Control Peers::invitation(const Hello& hello) const {
 
 void Peers::on_hello(Connection& connection, const Hello& hello) {
   if (hello.cluster.none() && hello.from.none() && hello.version == protocol_version) {
+    asker_ = visitor_at(connection, NodeId());
     return dismiss(connection, invitation(hello));
   }
   if (config_.cluster.none()) {
@@ -99,9 +100,13 @@ void Peers::on_hello(Connection& connection, const Hello& hello) {
     return dismiss(connection, *refused);
   }
   if (challenged(connection, hello)) return;
-  if (auto wrong = handler_.wrong_key(hello.from, connection.handshake().key, false)) {
-    warn(connection, "refused", *wrong);
-    dismiss(connection, Refuse{Refusal::key, *std::move(wrong)});
+  auto stranger = wrong_certificate(connection, hello);
+  if (auto wrong =
+          stranger ? std::nullopt : handler_.wrong_key(hello.from, connection.handshake().key, false))
+    stranger = Refuse{Refusal::key, *std::move(wrong)};
+  if (stranger) {
+    warn(connection, "refused", stranger->words);
+    dismiss(connection, *stranger);
     if (const auto known = peers_.find(hello.from); known != peers_.end()) dial_peer(*known->second);
     return;
   }
@@ -153,7 +158,7 @@ void Peers::on_welcome(Connection& connection, Peer& peer, const Welcome& welcom
     wrong = "it is node " + to_hex(welcome.from);
   } else if (auto misfit = handler_.misfit(peer.id, welcome.hosted)) {
     wrong = *std::move(misfit);
-  } else if (auto key = handler_.wrong_key(peer.id, connection.handshake().key, true)) {
+  } else if (auto key = unwelcome(connection, peer.id, true)) {
     wrong = *std::move(key);
   }
   if (!wrong.empty()) return hang_up(connection, wrong);

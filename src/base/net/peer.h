@@ -42,6 +42,7 @@ struct Peers::Peer {
   std::chrono::microseconds round_trip{};
   Durations round_trips;
   std::shared_ptr<Traffic> traffic = std::make_shared<Traffic>();
+  std::string key_at_its_address;  // proven to the last attempt to dial it; empty if that failed earlier
 
   [[nodiscard]] Connection* usable() const {
     if (out_ready) return out.get();

@@ -150,6 +150,7 @@ void Peers::on_dialled(NodeId id, std::expected<std::unique_ptr<Stream>, std::st
   Peer& peer = peer_at(id);
   peer.dialling = false;
   if (!peer.wanted || peer.out) return;
+  if (!stream) peer.key_at_its_address.clear();
   if (!stream) return retry_later(peer, stream.error());
   peer.out =
       std::make_shared<Connection>(std::move(*stream), owner(), strangers_traffic_, config_.max_queued_bytes);
@@ -245,6 +246,7 @@ void Peers::closed(Connection& connection, const std::string& reason) {
   if (!peer) return;
   const bool dialled = peer->out.get() == &connection;
   const bool unanswered = dialled && !peer->out_ready && !peer->out_tls && reason == hung_up;
+  if (dialled) peer->key_at_its_address = connection.handshake().key;
   forget(dialled ? peer->out : peer->in);
   if (dialled) peer->out_ready = false;
   if (Connection* other = peer->usable()) other->doubt().raised = true;

@@ -28,6 +28,7 @@
 #include "net/frame.h"
 #include "net/join.h"
 #include "net/login.h"
+#include "net/visitor.h"
 #include "tls/complaints.h"
 
 namespace quorate::net {
@@ -112,12 +113,26 @@ class Peers final : private ConnectionOwner {
   void send(NodeId to, KeyspaceId keyspace, Bytes frame);
   void flush();  // one write per peer for all that was queued since the last call
   void stop();
-  // Closes the connections whose keys the handler objects to by now. True if there was one.
+  // Closes the connections that the handler or the screen objects to by now. True if there was one.
   bool check_keys();
 
   // Questions need no membership, and each has a connection of its own. What they mean is up to the caller.
   void ask(const Question& question, std::chrono::milliseconds limit, Invited done);
   void answer_with(std::function<std::string(const std::string&)> call) { answer_ = std::move(call); }
+  // Who has asked. Only within that call.
+  [[nodiscard]] const Visitor& asker() const { return asker_; }
+
+  // Each link must also pass this call, whichever side has dialled. Null: none need to.
+  void screen_with(Screen screen) { screen_ = std::move(screen); }
+  [[nodiscard]] std::vector<Visitor> visitors() const;  // one for each established connection
+
+  // A node's certificate is valid for the host of a node that this one knows. `claim` says whether it may
+  // instead be valid for a host in `urls`, which the visitor gives as its own.
+  enum class Claim : std::uint8_t { none, from_its_host, believed };
+  // False: that is not known yet, so ask again. The error says why the certificate is not a node's.
+  using Certified = std::expected<bool, std::string>;
+  [[nodiscard]] Certified certified_as_node(const Visitor& visitor, const std::vector<std::string>& urls,
+                                            Claim claim);
 
   struct PeerStatus {
     NodeId id;
@@ -159,6 +174,10 @@ class Peers final : private ConnectionOwner {
   void on_welcome(Connection& connection, Peer& peer, const Welcome& welcome);
   void on_pong(Peer& peer, std::uint64_t number);
   [[nodiscard]] std::optional<Refuse> objection(const Hello& hello) const;
+  [[nodiscard]] static Visitor visitor_at(Connection& connection, NodeId id);
+  [[nodiscard]] bool tells_certificates_apart() const;
+  [[nodiscard]] std::optional<Refuse> wrong_certificate(Connection& connection, const Hello& hello);
+  [[nodiscard]] std::optional<std::string> unwelcome(Connection& connection, NodeId id, bool dialled);
   [[nodiscard]] bool took_part(NodeId id) const;
   [[nodiscard]] Control invitation(const Hello& hello) const;
   void dismiss(Connection& connection, const Control& answer);
@@ -189,6 +208,9 @@ class Peers final : private ConnectionOwner {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // callbacks that outlive us look here
   std::function<std::string(const std::string&)> answer_;
   std::set<NodeId> quiet_;
+  Visitor asker_;
+  Screen screen_;
+  Origins origins_;
 };
 
 }  // namespace quorate::net

@@ -51,6 +51,7 @@ void Peers::on_challenge(Connection& connection, Peer& peer, const Challenge& ch
   if (!proves(challenge.proof, {config_.cluster, peer.id, config_.self, false, handshake.nonce}))
     return hang_up(connection, "it does not hold the key that it shows");
   handshake.key = challenge.proof.key;
+  peer.key_at_its_address = handshake.key;
   if (const auto wrong = handler_.wrong_key(peer.id, handshake.key, true)) return hang_up(connection, *wrong);
   connection.send_control(
       prove(*config_.key, {config_.cluster, config_.self, peer.id, true, challenge.nonce}));
@@ -71,7 +72,7 @@ bool Peers::check_keys() {
     for (const bool dialled : {true, false}) {
       const auto connection = dialled ? peer->out : peer->in;
       if (!connection || (dialled && !peer->out_ready)) continue;
-      if (const auto wrong = handler_.wrong_key(id, connection->handshake().key, dialled)) {
+      if (const auto wrong = unwelcome(*connection, id, dialled)) {
         hang_up(*connection, *wrong);
         any = true;
       }

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include <boost/system/error_code.hpp>
 
 #include "tls/context.h"
+#include "tls/shown_certificate.h"
 
 namespace quorate::net {
 
@@ -33,6 +35,8 @@ class Stream {
   [[nodiscard]] virtual const std::string& remote() const = 0;  // "host:port", for people
   // Why an operation failed, for people.
   [[nodiscard]] virtual std::string reason(const boost::system::error_code& error) const;
+  // That the other side has shown, once something was read. Nothing without TLS, or if nobody verified it.
+  [[nodiscard]] virtual std::optional<tls::ShownCertificate> certificate() const { return std::nullopt; }
 };
 
 std::unique_ptr<Stream> plain_stream(boost::asio::ip::tcp::socket socket);

@@ -58,6 +58,9 @@ class TlsLink final : public std::enable_shared_from_this<TlsLink> {
   }
 
   [[nodiscard]] const std::string& remote() const { return below_->remote(); }
+  [[nodiscard]] std::optional<tls::ShownCertificate> certificate() const {
+    return ready_ ? channel_->certificate() : std::nullopt;
+  }
   [[nodiscard]] std::string reason(const error_code& error) const {
     if (!why_.empty()) return why_;
     return error == boost::asio::error::eof ? hung_up : error.message();
@@ -198,6 +201,9 @@ class TlsStream final : public Stream {
   void close() override { link_->close(); }
   [[nodiscard]] const std::string& remote() const override { return link_->remote(); }
   [[nodiscard]] std::string reason(const error_code& error) const override { return link_->reason(error); }
+  [[nodiscard]] std::optional<tls::ShownCertificate> certificate() const override {
+    return link_->certificate();
+  }
 
  private:
   std::shared_ptr<TlsLink> link_;

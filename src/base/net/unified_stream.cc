@@ -47,6 +47,9 @@ class UnifiedStream final : public Stream {
   [[nodiscard]] std::string reason(const error_code& error) const override {
     return chosen_ ? chosen_->reason(error) : Stream::reason(error);
   }
+  [[nodiscard]] std::optional<tls::ShownCertificate> certificate() const override {
+    return chosen_ ? chosen_->certificate() : std::nullopt;
+  }
 
  private:
   void choose(char first) {

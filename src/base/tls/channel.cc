@@ -39,10 +39,19 @@ Channel::~Channel() = default;
 
 bool Channel::ready() const { return SSL_is_init_finished(connection_.get()) == 1; }
 
-std::string Channel::certificate_name() const {
+X509* Channel::verified_certificate() const {
   const bool checked = ready() && SSL_get_verify_mode(connection_.get()) != SSL_VERIFY_NONE &&
                        SSL_get_verify_result(connection_.get()) == X509_V_OK;
-  const X509* certificate = checked ? SSL_get0_peer_certificate(connection_.get()) : nullptr;
+  return checked ? SSL_get0_peer_certificate(connection_.get()) : nullptr;
+}
+
+std::optional<ShownCertificate> Channel::certificate() const {
+  X509* shown = verified_certificate();
+  return shown == nullptr ? std::nullopt : std::optional(ShownCertificate(shown));
+}
+
+std::string Channel::certificate_name() const {
+  const X509* certificate = verified_certificate();
   if (certificate == nullptr) return {};
   const X509_NAME* subject = X509_get_subject_name(certificate);
   int at = -1;  // of several the last counts

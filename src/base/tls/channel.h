@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "tls/context.h"
+#include "tls/shown_certificate.h"
 
 namespace quorate::tls {
 
@@ -38,6 +39,7 @@ class Channel {
   [[nodiscard]] std::string peer_subject() const;
   // The common name (CN) of the other side's certificate; empty if it showed none, or nobody checked it.
   [[nodiscard]] std::string certificate_name() const;
+  [[nodiscard]] std::optional<ShownCertificate> certificate() const;  // likewise, the whole of it
   // What it means that the other side hung up.
   [[nodiscard]] std::string hang_up() const;
 
@@ -45,6 +47,7 @@ class Channel {
   struct Free {
     void operator()(SSL* connection) const;
   };
+  [[nodiscard]] X509* verified_certificate() const;
   bool shake_hands();
   void send_now(std::string_view plain);
   [[nodiscard]] std::expected<void, std::string> read(std::string& plain);
