@@ -144,6 +144,10 @@ std::string optional_text(const Request& request, const char* name) {
 }
 
 Plan acl_bootstrap(const Agent& agent, const Request& request) {
+  // Nobody may come before the token of the configuration.
+  const std::string& initial = agent.settings.initial_token;
+  if (!initial.empty() && !agent.state().directory().secrets.contains(initial))
+    fail(403, "Permission denied: ACL bootstrap no longer allowed");
   return set_token(agent, {{.secret = optional_text(request, "BootstrapSecret"),
                             .description = "Bootstrap Token (Global Management)"},
                            How::bootstrap});

@@ -36,6 +36,7 @@ struct Settings {
   Duration session_ttl_min = 10s;
   std::uint64_t cluster = 0;                 // with a node's own id it makes the node's ID in the catalog
   std::size_t max_keys_bytes = 256U << 20U;  // of the answer to a recursive read
+  std::string initial_token = {};            // the management token that the servers create at their start
 
   // Nothing where ACLs are off.
   [[nodiscard]] std::optional<model::Caller> caller(std::string_view token) const {

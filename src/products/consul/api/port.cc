@@ -165,17 +165,34 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
 
   void carry_out(const Reply& reply) { send(reply); }
 
+  // A write that will be refused stays out of the log. But this replica may not have heard of a new token or
+  // policy yet, so only a current state may refuse.
   void carry_out(Write write) {
-    backend().propose(model::encode({std::move(write.operation), request_.caller}),
-                      [self = boost::intrusive_ptr(this),
-                       answer = std::move(write.answer)](replica::Outcome<Bytes> outcome) {
+    answer_write_ = std::move(write.answer);
+    model::Command command{std::move(write.operation), request_.caller};
+    if (!backend().model().foreseen_refusal(command)) return propose(command);
+    backend().read(replicated_log::ReadMode::quorum,
+                   [self = boost::intrusive_ptr(this),
+                    command = std::move(command)](const replica::Outcome<Index>& current) {
+                     if (self->exchange_ == nullptr) return;
+                     if (!current) return self->send(failure_reply(current.error()));
+                     const auto refusal = self->backend().model().foreseen_refusal(command);
+                     refusal ? self->written(*refusal) : self->propose(command);
+                   });
+  }
+
+  void propose(const model::Command& command) {
+    backend().propose(model::encode(command),
+                      [self = boost::intrusive_ptr(this)](replica::Outcome<Bytes> outcome) {
                         if (self->exchange_ == nullptr) return;
-                        if (!outcome) return self->send(failure_reply(outcome.error()));
-                        const model::Result result = model::decode_result(*outcome);
-                        if (result.fault != model::Fault::none)
-                          return self->send({status_of(result.fault), Bytes::copy(result.why)});
-                        self->guarded([&] { self->send(answer(result)); });
+                        outcome ? self->written(model::decode_result(*outcome))
+                                : self->send(failure_reply(outcome.error()));
                       });
+  }
+
+  void written(const model::Result& result) {
+    if (result.fault != model::Fault::none) return send({status_of(result.fault), Bytes::copy(result.why)});
+    guarded([&] { send(answer_write_(result)); });
   }
 
   void carry_out(Read read) {
@@ -322,6 +339,7 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
   const Agent* agent_ = nullptr;  // that the client has asked
   std::string body_;
   Request request_;
+  std::function<Reply(const model::Result&)> answer_write_;
   std::optional<Read> read_;
   bool stale_ = false;
   std::uint64_t after_index_ = 0;  // the read waits for a larger one

@@ -1,5 +1,5 @@
 quorate_library(consul_model
-  SOURCES acl_writes.cc authorizer.cc catalog.cc catalog_writes.cc consul_model.cc key_writes.cc prepared.cc records.cc
+  SOURCES acl_writes.cc authorizer.cc catalog.cc catalog_writes.cc consul_model.cc key_writes.cc prepared.cc records.cc rights.cc
           session_writes.cc store.cc watches.cc writer.cc
   DEPENDS quorate_core quorate_storage quorate_consul_pattern fmt::fmt PkgConfig::xxhash)
 # Apart, since its library takes long to compile.

@@ -108,16 +108,20 @@ void Writer::create_token(Token token) {
   result_.records.emplace_back(std::move(token));
 }
 
+void Writer::require_no_bootstrap_yet() const {
+  if (const std::uint64_t first = store_.state.bootstrapped; first != 0) {
+    refuse(fmt::format("Permission denied: ACL bootstrap no longer allowed (reset index: {})", first),
+           Fault::denied);
+  }
+}
+
 void Writer::run(SetToken& set) {
   using How = SetToken::How;
   Token& token = set.token;
   const Directory& directory = store_.directory;
   if (set.how == How::bootstrap || set.how == How::initial) {
     const std::uint64_t first = store_.state.bootstrapped;
-    if (set.how == How::bootstrap && first != 0) {
-      refuse(fmt::format("Permission denied: ACL bootstrap no longer allowed (reset index: {})", first),
-             Fault::denied);
-    }
+    if (set.how == How::bootstrap) require_no_bootstrap_yet();
     if (set.how == How::initial && directory.secrets.contains(token.secret)) return;
     token.policies = {std::string(management_policy)};
     create_token(std::move(token));

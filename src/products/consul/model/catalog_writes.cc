@@ -129,14 +129,18 @@ void Writer::set_check(const Host& host, Check check) {
     store_.stop(Due::critical, name);
 }
 
-void Writer::register_check(const Host& host, Check check) {
-  if (check.id.empty()) refuse("Must provide a check's ID or name");
+void Writer::require_service_and_right(const Host& host, const Check& check) const {
   if (!check.service_id.empty() && host.service(check.service_id) == nullptr) {
     refuse(check.by_agent ? fmt::format("ServiceID \"{}\" does not exist", check.service_id)
                           : fmt::format("Missing service registration: '{}' for check '{}'", check.service_id,
                                         check.id));
   }
   require_right(host, check);
+}
+
+void Writer::register_check(const Host& host, Check check) {
+  if (check.id.empty()) refuse("Must provide a check's ID or name");
+  require_service_and_right(host, check);
   const bool by_agent = check.by_agent;
   if (const Check* before = host.check(check.id)) {
     require_right(host, *before);
@@ -199,29 +203,35 @@ void Writer::remove_node(const Host& host) {
   store_.erase(Row::node, lower(host.node.name));
 }
 
-void Writer::run(const Deregister& request) {
+bool Writer::may_deregister(const Deregister& request) {
   if (request.node.empty()) refuse("Must provide node");
   const Host* host = store_.catalog.host(request.node);
   const bool owns_node = writes_node(Resource::node, request.node);
   const auto unknown = [&](const char* what, const std::string& id) {
     result_.done = false;
     if (!owns_node) result_.why = fmt::format("Unknown {} '{}'", what, id);  // the right to it is not known
+    return false;
   };
   if (!request.service_id.empty()) {
     const Instance* instance = host ? host->service(request.service_id) : nullptr;
     if (instance == nullptr) return unknown("service", request.service_id);
     require(owns_node || may_->writes(Resource::service, instance->service.name));
-    remove_service(*host, request.service_id);
   } else if (!request.check_id.empty()) {
     const Check* check = host ? host->check(request.check_id) : nullptr;
     if (check == nullptr) return unknown("check", request.check_id);
     require(owns_node || !check->service_id.empty());
     if (!owns_node) require_right(*host, *check);
-    remove_check(*host, request.check_id);
   } else {
     require(owns_node);
-    if (host != nullptr) remove_node(*host);
   }
+  return host != nullptr;
+}
+
+void Writer::run(const Deregister& request) {
+  if (!may_deregister(request)) return;
+  const Host& host = host_named(request.node);
+  if (!request.service_id.empty()) return remove_service(host, request.service_id);
+  request.check_id.empty() ? remove_node(host) : remove_check(host, request.check_id);
 }
 
 // The time in which a check is critical begins with a verdict, and not with its registration.
@@ -242,15 +252,20 @@ void Writer::set_status(const Host& host, Check check, Status status, std::strin
   set_check(host, std::move(check));
 }
 
-void Writer::run(UpdateCheck& update) {
+const Check& Writer::check_to_update(const UpdateCheck& update) const {
   const Host* host = store_.catalog.host(update.node);
   const Check* check = host ? host->check(update.check_id) : nullptr;
   if (check == nullptr) refuse(fmt::format("Unknown check ID \"{}\"", update.check_id), Fault::not_found);
   require_right(*host, *check);
   if (!check->by_agent || !(update.probed ? check->definition.probes() : check->definition.ttl > 0s))
     refuse(fmt::format("CheckID \"{}\" does not have associated TTL", update.check_id));
-  if (!update.probed) store_.start(Due::ttl, on_node(update.node, check->id), check->definition.ttl);
-  set_status(*host, *check, update.status, std::move(update.output));
+  return *check;
+}
+
+void Writer::run(UpdateCheck& update) {
+  const Check& check = check_to_update(update);
+  if (!update.probed) store_.start(Due::ttl, on_node(update.node, check.id), check.definition.ttl);
+  set_status(host_named(update.node), check, update.status, std::move(update.output));
 }
 
 void Writer::check_is_due(Due due, std::string_view subject) {

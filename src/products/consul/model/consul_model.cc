@@ -45,6 +45,10 @@ std::shared_ptr<const Authorizer> ConsulModel::authorizer(const std::optional<Ca
   return caller ? store_->authorizer(*caller) : Authorizer::everything();
 }
 
+std::optional<Result> ConsulModel::foreseen_refusal(const Command& command) const {
+  return Writer(*store_, std::nullopt).foresee(command);
+}
+
 void ConsulModel::open(storage::Engine& state) {
   store_->open(state);
   if (store_->state.index == 0) {

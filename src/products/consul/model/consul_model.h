@@ -72,6 +72,8 @@ class ConsulModel final : public Model {
   bool step(Walk& walk, std::size_t bytes, const std::function<void(Entry&&)>& visit) const;
   // Null: there is no such token. Without a caller everything is allowed.
   [[nodiscard]] std::shared_ptr<const Authorizer> authorizer(const std::optional<Caller>& caller) const;
+  // The result of a command that its caller's rights rule out in the applied state, and else nothing.
+  [[nodiscard]] std::optional<Result> foreseen_refusal(const Command& command) const;
 
   // The same at all members, at least 1, and never less than before. It rises when the topic changes.
   [[nodiscard]] std::uint64_t index(const Topic& topic = {}) const;

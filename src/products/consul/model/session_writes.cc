@@ -35,12 +35,17 @@ void Writer::run(CreateSession& create) {
   if (session.ttl > 0s) store_.start(Due::session, session.id, 2 * session.ttl);
 }
 
-void Writer::run(const RenewSession& renew) {
+const Session& Writer::session_to_renew(const RenewSession& renew) const {
   const Session* session = find(store_.directory.sessions, renew.id);
   if (session == nullptr) refuse(fmt::format("Session id '{}' not found", renew.id), Fault::not_found);
   require(may_->writes(Resource::session, session->node));
-  if (session->ttl > 0s) store_.start(Due::session, session->id, 2 * session->ttl);
-  result_.records.emplace_back(*session);
+  return *session;
+}
+
+void Writer::run(const RenewSession& renew) {
+  const Session& session = session_to_renew(renew);
+  if (session.ttl > 0s) store_.start(Due::session, session.id, 2 * session.ttl);
+  result_.records.emplace_back(session);
 }
 
 void Writer::end_session(const std::string& id) {
@@ -67,8 +72,8 @@ void Writer::end_sessions(const Directory::Pairs& of, const std::string& owner) 
   for (const std::string& id : paired_with(of, owner)) end_session(id);
 }
 
-void Writer::run(SetQuery& set) {
-  Query& query = set.query;
+void Writer::require_settable(const SetQuery& set) const {
+  const Query& query = set.query;
   const Directory& directory = store_.directory;
   const Query* before = find(directory.queries, query.id);
   if (has_rights_of_its_own(query)) require(may_->writes(Resource::query, query.name));
@@ -90,14 +95,23 @@ void Writer::run(SetQuery& set) {
     refuse(fmt::format("name '{}' aliases an existing query ID", query.name));
   if (!query.session.empty() && !directory.sessions.contains(query.session))
     refuse(fmt::format("invalid session \"{}\"", query.session));
-  query.index = after(before);
+}
+
+void Writer::run(SetQuery& set) {
+  require_settable(set);
+  Query& query = set.query;
+  query.index = after(find(store_.directory.queries, query.id));
   store_.put(Row::query, query.id, query);
 }
 
-void Writer::remove_query(const std::string& id) {
+void Writer::require_removable_query(const std::string& id) const {
   const Query* query = find(store_.directory.queries, id);
   if (query == nullptr) refuse(fmt::format("Cannot modify non-existent prepared query: '{}'", id));
   if (has_rights_of_its_own(*query)) require(may_->writes(Resource::query, query->name));
+}
+
+void Writer::remove_query(const std::string& id) {
+  require_removable_query(id);
   store_.erase(Row::query, id);
 }
 

@@ -13,7 +13,8 @@ class Writer {
  public:
   Writer(Store& store, std::optional<Duration> agreed_time) : store_(store), agreed_time_(agreed_time) {}
   [[nodiscard]] Result carry_out(Command command);
-  void plant();  // what every state begins with
+  [[nodiscard]] std::optional<Result> foresee(const Command& command);  // a refusal; it changes nothing
+  void plant();                                                         // what every state begins with
 
  private:
   struct Refusal {  // never leaves carry_out()
@@ -41,7 +42,26 @@ class Writer {
   void run(Txn& txn);
   void run(const Remove& remove);
 
+  // rights.cc
+  void check_rights(const Tick& /*tick*/) {}  // only servers send these three
+  void check_rights(const Join& /*join*/) {}
+  void check_rights(const NodeHealth& /*health*/) {}
+  void check_rights(const KeyOp& op);
+  void check_rights(const Txn& txn);
+  void check_rights(const Register& request);
+  void check_rights(const Deregister& request);
+  void check_rights(const UpdateCheck& update);
+  void check_rights(const CreateSession& create);
+  void check_rights(const RenewSession& renew);
+  void check_rights(const SetQuery& set);
+  void check_rights(const SetPolicy& set);
+  void check_rights(const SetToken& set);
+  void check_rights(const Remove& remove);
+
   // catalog_writes.cc
+  [[nodiscard]] bool may_deregister(const Deregister& request);  // false: there is no such thing
+  [[nodiscard]] const Check& check_to_update(const UpdateCheck& update) const;
+  void require_service_and_right(const Host& host, const Check& check) const;
   void run(Register& request);
   void run(const Deregister& request);
   void run(UpdateCheck& update);
@@ -70,6 +90,9 @@ class Writer {
   void erase_tree(const std::string& prefix);
 
   // session_writes.cc
+  [[nodiscard]] const Session& session_to_renew(const RenewSession& renew) const;
+  void require_settable(const SetQuery& set) const;
+  void require_removable_query(const std::string& id) const;
   void run(CreateSession& create);
   void run(const RenewSession& renew);
   void run(SetQuery& set);
@@ -78,6 +101,7 @@ class Writer {
   void remove_query(const std::string& id);
 
   // acl_writes.cc
+  void require_no_bootstrap_yet() const;
   void run(SetPolicy& set);
   void run(SetToken& set);
   void create_token(Token token);

@@ -5,6 +5,7 @@
 
 #include "core/codec.h"
 #include "etcd/model/alarms.h"
+#include "etcd/model/refusals.h"
 
 namespace quorate::api::etcd {
 
@@ -46,20 +47,46 @@ std::optional<Bytes> Core::command_of(http::Call& call, models::etcd::Op op, Mes
   return std::nullopt;
 }
 
+// This replica may not have heard of a right that was just granted. So only a current state may refuse.
+void Core::judge(const Bytes& command,
+                 std::move_only_function<void(std::optional<replica::Outcome<Bytes>>)> judged) {
+  using models::etcd::Error;
+  const auto refusal = [this, command] {
+    return foreseen_refusal(model(), command.view(), backend_->engine());
+  };
+  if (refusal() == Error::none) return judged(std::nullopt);
+  backend_->read(replicated_log::ReadMode::quorum, [this, refusal, judged = std::move(judged)](
+                                                       const replica::Outcome<Index>& current) mutable {
+    if (!current) return judged(replica::Outcome<Bytes>(std::unexpect, current.error()));
+    const Error error = refusal();
+    if (error == Error::none) return judged(std::nullopt);
+    judged(replica::Outcome<Bytes>(codec::encode(models::etcd::Result{error, model().revision(), {}})));
+  });
+}
+
+void Core::submit(Bytes command, replica::Done done) {
+  // Nearly every command passes at once, and needs no further callback.
+  if (foreseen_refusal(model(), command.view(), backend_->engine()) == models::etcd::Error::none)
+    return backend_->propose(std::move(command), std::move(done));
+  judge(command,
+        [this, command, done = std::move(done)](std::optional<replica::Outcome<Bytes>> refused) mutable {
+          refused ? done(*std::move(refused)) : backend_->propose(command, std::move(done));
+        });
+}
+
 void Core::propose(CallPtr call, models::etcd::Op op, Message request) {
   auto command = command_of(*call, op, std::move(request));
   if (!command) return;
-  backend_->propose(std::move(*command), [this, call = std::move(call)](replica::Outcome<Bytes> outcome) {
-    answer(*call, outcome);
-  });
+  submit(std::move(*command),
+         [this, call = std::move(call)](replica::Outcome<Bytes> outcome) { answer(*call, outcome); });
 }
 
 void Core::propose(http::Call& call, models::etcd::Op op, const google::protobuf::MessageLite& request,
                    replica::Done done) {
   const auto who = callers.of(call);
   if (!who) return call.finish(who.error());
-  backend_->propose(models::etcd::on_behalf(*who, models::etcd::command(op, request.SerializeAsString())),
-                    std::move(done));
+  submit(models::etcd::on_behalf(*who, models::etcd::command(op, request.SerializeAsString())),
+         std::move(done));
 }
 
 void Core::propose(models::etcd::Op op, const google::protobuf::MessageLite& request, replica::Done done) {

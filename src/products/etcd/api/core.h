@@ -85,8 +85,8 @@ class Core {
   void propose(CallPtr call, models::etcd::Op op, Message request, F answer) {
     auto command = command_of(*call, op, std::move(request));
     if (!command) return;
-    backend_->propose(std::move(*command), [this, call = std::move(call), answer = std::move(answer)](
-                                               const replica::Outcome<Bytes>& outcome) mutable {
+    submit(std::move(*command), [this, call = std::move(call),
+                                 answer = std::move(answer)](const replica::Outcome<Bytes>& outcome) mutable {
       if (auto result = result_of(*call, outcome)) answer(call, std::move(*result));
     });
   }
@@ -94,6 +94,13 @@ class Core {
   // good.
   void propose(http::Call& call, models::etcd::Op op, const google::protobuf::MessageLite& request,
                replica::Done done);
+  // A client's command. One that the current state refuses does not reach the log, and `done` gets the result
+  // that it would have had there.
+  void submit(Bytes command, replica::Done done);
+  // For a command that takes another way into the log: `judged` gets the outcome of a refused one, or
+  // nothing.
+  void judge(const Bytes& command,
+             std::move_only_function<void(std::optional<replica::Outcome<Bytes>>)> judged);
   // On this member's own behalf.
   void propose(models::etcd::Op op, const google::protobuf::MessageLite& request, replica::Done done);
   // The same for what makes the state larger: refused, and the alarm raised, where there is no room.

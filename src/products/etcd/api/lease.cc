@@ -28,13 +28,12 @@ class KeepAliveStream final : public http::CallStream {
     ++pending_;
     ++renewing_;
     if (full()) call_->pause();
-    core_.backend().propose(
-        on_behalf(*who, std::move(message).tagged(static_cast<std::uint8_t>(Op::lease_keep_alive))),
-        [&core = core_, &renewing = renewing_, call = CallPtr(call_),
-         id = request.id()](replica::Outcome<Bytes> outcome) {
-          --renewing;
-          answer(core, *call, id, outcome);
-        });
+    core_.submit(on_behalf(*who, std::move(message).tagged(static_cast<std::uint8_t>(Op::lease_keep_alive))),
+                 [&core = core_, &renewing = renewing_, call = CallPtr(call_),
+                  id = request.id()](replica::Outcome<Bytes> outcome) {
+                   --renewing;
+                   answer(core, *call, id, outcome);
+                 });
   }
   void writable() override {
     if (!full()) call_->resume();

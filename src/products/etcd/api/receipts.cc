@@ -33,11 +33,13 @@ void put_with_receipt(Core& core, CallPtr call, Message message) {
   if (!core.has_room(call, message.size())) return;
   auto command = core.command_of(*call, models::etcd::Op::put, std::move(message));
   if (!command) return;
-  core.backend().prove(
-      std::move(*command),
-      [&core, call = std::move(call)](const replica::Outcome<Bytes>& outcome, replica::Attested receipt) {
-        answer_with_receipt(core, *call, outcome, std::move(receipt));
-      });
+  core.judge(*command, [&core, call, put = *command](const std::optional<replica::Outcome<Bytes>>& refused) {
+    if (refused) return core.answer(*call, *refused);
+    core.backend().prove(put,
+                         [&core, call](const replica::Outcome<Bytes>& outcome, replica::Attested receipt) {
+                           answer_with_receipt(core, *call, outcome, std::move(receipt));
+                         });
+  });
 }
 
 }  // namespace

@@ -37,6 +37,7 @@ void Implementation::open(storage::Engine& engine) {
   alarms_.load(engine);
   nodes_.load(engine);
   users_.load(engine);
+  if (!first_users.empty() && users_.untouched()) plant_first_users(engine);
   signers_.load(engine);
   if (extension_) extension_->open(engine, state_);
   batch_.reset();

@@ -98,7 +98,10 @@ class Implementation final : public EtcdModel {
     return hub_.move_out(revision);
   }
 
+  std::map<std::string, std::string> first_users;  // see first_users.h
+
  private:
+  void plant_first_users(storage::Engine& engine);
   [[nodiscard]] bool sharded() const { return extension_ && extension_->sharded(); }
   [[nodiscard]] bool held() const { return extension_ && extension_->holds_keys(); }
 

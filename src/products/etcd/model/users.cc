@@ -194,7 +194,7 @@ Error Users::permits_lease(const Caller& caller, Need need, std::int64_t lease,
                        known->second.revision == revision() && caller.revision == revision();
   if (need == Need::write && vouched) return Error::none;
   const Error error = judge_attached(caller, need, lease_key(lease), reader);
-  if (error != Error::none || need != Need::write) return error;
+  if (error != Error::none || need != Need::write || !remembers_) return error;
   if (vouched_.size() >= most_vouched) vouched_.clear();
   vouched_[lease] = {std::string(caller.user), revision()};
   return Error::none;

@@ -85,6 +85,15 @@ class Users {
   [[nodiscard]] Error permits_lease(const Caller& caller, Need need, std::int64_t lease,
                                     const storage::Reader& reader) const;
   [[nodiscard]] Error permits_all_leases(const Caller& caller, const storage::Reader& reader) const;
+  // Runs `judging` for a command that is not applied. What permits_lease() learns meanwhile is not
+  // remembered, because a command that is half done may be about to make it untrue.
+  template <class Judge>
+  [[nodiscard]] Error without_trace(Judge judging) const {
+    remembers_ = false;
+    const Error error = judging();
+    remembers_ = true;
+    return error;
+  }
 
   [[nodiscard]] const authpb::User* user(std::string_view name) const;
   [[nodiscard]] const authpb::Role* role(std::string_view name) const;
@@ -139,6 +148,7 @@ class Users {
     std::uint64_t revision = 0;
   };
   mutable std::unordered_map<std::int64_t, Vouched> vouched_;  // looked up only, never walked
+  mutable bool remembers_ = true;
 };
 
 // A command of a member's own, as it goes into the log.

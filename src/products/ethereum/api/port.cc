@@ -60,6 +60,13 @@ class Download final : public http::Receiver {
   storage::Sha256 checksum_;
 };
 
+// Hashes are compared, so the time tells nothing of the token.
+bool bears_token(const http::Exchange& exchange, const std::string& token) {
+  const std::string_view field = exchange.header("authorization");
+  const bool bearer = field.starts_with("Bearer ") || field.starts_with("bearer ");
+  return bearer && !token.empty() && crypto::digest_of({field.substr(7)}) == crypto::digest_of({token});
+}
+
 }  // namespace
 
 void answer_in_text(http::Exchange& exchange, int status, std::string text) {
@@ -86,7 +93,7 @@ void Port::tell_news() {
 }
 
 bool Port::speaks_websocket(const http::Exchange& exchange) {
-  return exchange.path() == "/" && access_.allows_websocket(exchange);
+  return exchange.path() == "/" && is_client(exchange) && access_.allows_websocket(exchange);
 }
 
 void Port::handle(http::Exchange& exchange) {
@@ -94,6 +101,9 @@ void Port::handle(http::Exchange& exchange) {
   if (exchange.path() != "/" && !snapshot) return pages_.handle(exchange);
   if (exchange.version() != http::Version::websocket && access_.answered(exchange, http::Stake::effect))
     return;
+  if (!is_client(exchange))
+    return answer_in_text(exchange, 401,
+                          "this ledger takes its client_token, as \"Authorization: Bearer TOKEN\"\n");
   if (snapshot) {
     if (const std::string why = why_no_operator(exchange); !why.empty())
       return answer_in_text(exchange, 403, why + "\n");
@@ -108,13 +118,15 @@ void Port::handle(http::Exchange& exchange) {
   Conversation::begin(*this, exchange);
 }
 
-// Hashes are compared, so the time tells nothing of the token.
+bool Port::is_client(const http::Exchange& exchange) const {
+  return settings_.client_token.empty() || bears_token(exchange, settings_.client_token) ||
+         bears_token(exchange, settings_.admin_token);
+}
+
 std::string Port::why_no_operator(const http::Exchange& exchange) const {
   if (settings_.admin_token.empty())
     return settings_.open ? "" : "this takes an operator, and the node has no keyspace.ethereum.admin_token";
-  const std::string_view field = exchange.header("authorization");
-  const bool bearer = field.starts_with("Bearer ") || field.starts_with("bearer ");
-  if (bearer && crypto::digest_of({field.substr(7)}) == crypto::digest_of({settings_.admin_token})) return {};
+  if (bears_token(exchange, settings_.admin_token)) return {};
   return "this takes the node's admin_token, as \"Authorization: Bearer TOKEN\" or with --token";
 }
 

@@ -18,8 +18,9 @@ class Port final : public http::Handler {
  public:
   struct Settings {
     std::string keyspace;
-    std::string admin_token;  // empty: nobody is an operator ...
-    bool open = false;        // ... or everybody
+    std::string admin_token;     // empty: nobody is an operator ...
+    bool open = false;           // ... or everybody
+    std::string client_token{};  // empty: anybody is a client
   };
 
   // `pages` answers every other GET.
@@ -35,6 +36,7 @@ class Port final : public http::Handler {
 
  private:
   friend class Conversation;
+  [[nodiscard]] bool is_client(const http::Exchange& exchange) const;
   [[nodiscard]] std::string why_no_operator(const http::Exchange& exchange) const;
 
   Settings settings_;

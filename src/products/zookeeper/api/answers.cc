@@ -106,6 +106,13 @@ bool Conversation::start(Asked& asked) {
   // Reads wait for the client to take its answers. A thousand large ones would otherwise be made at once.
   const bool unread = output_bytes_ >= port_.settings().max_unread;
   if (!command && asked.type != OpCode::sync && (next_ != 0 || unread)) return false;
+  if (next_ != 0 && asked_.front().step == Step::doubted) return false;
+  if (command && !administers && refusal_of(asked)) {
+    if (next_ != 0) return false;  // the commands before it may change the verdict
+    asked.step = Step::doubted;
+    judge_when_current(first_ + next_++);
+    return true;
+  }
   const std::uint64_t number = first_ + next_++;
   const auto when_done = [this, number] {
     return [this, alive = alive_, number](replica::Outcome<Bytes> outcome) {
@@ -134,6 +141,49 @@ bool Conversation::start(Asked& asked) {
     asked.step = Step::ready;
   }
   return true;
+}
+
+// As in ZooKeeper, a refused request takes a zxid, and so an entry of the log. But the entry must not hold
+// the request, or a client without any right could fill every server's disk. A small request costs no more
+// than the entry that would stand for it.
+std::optional<znode::Answer> Conversation::refusal_of(const Asked& asked) {
+  constexpr std::size_t small_command = 1024;
+  if (asked.judged || asked.body.size() <= small_command) return std::nullopt;
+  return port_.model().refusal_of(
+      std::get<znode::Request>(codec::decode<znode::Command>(asked.body).value()));
+}
+
+void Conversation::judge_when_current(std::uint64_t number) {
+  port_.backend().read(replicated_log::ReadMode::quorum, [this, alive = alive_, number](const auto& outcome) {
+    if (!*alive || number < first_) return;
+    if (!outcome) return give_up();
+    Asked& asked = asked_[number - first_];
+    auto refusal = refusal_of(asked);
+    asked.judged = true;
+    asked.step = refusal ? Step::under_way : Step::waits;
+    refusal ? log_refusal(number, *std::move(refusal)) : void(--next_);
+    advance();
+  });
+}
+
+// The entry is a check without a path. Every release gives it a zxid, and finds it malformed.
+void Conversation::log_refusal(std::uint64_t number, znode::Answer refusal) {
+  const auto& own = std::get<znode::Request>(request_);
+  const znode::Request entry{
+      own.session, own.attachment, static_cast<std::int32_t>(OpCode::check), wall_clock(), {}, {}};
+  replica::Done done = port_.backend().audited(
+      asked_[number - first_].body, [this, alive = alive_, number](replica::Outcome<Bytes> outcome) {
+        if (*alive) finished(number, std::move(outcome));
+      });
+  port_.backend().propose(
+      znode::encode(entry),
+      [refusal = std::move(refusal), done = std::move(done)](replica::Outcome<Bytes> outcome) mutable {
+        const znode::Answer logged = outcome ? znode::parse_answer(*outcome) : znode::Answer();
+        if (logged.error == znode::Error::marshalling_error)  // else the session has ended or moved
+          outcome = znode::make_answer(logged.zxid, refusal.error, refusal.body.view());
+        done(std::move(outcome));
+      },
+      attachment_);
 }
 
 void Conversation::finished(std::uint64_t number, replica::Outcome<Bytes> outcome) {

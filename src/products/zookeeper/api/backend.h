@@ -48,6 +48,8 @@ class Backend {
   // Commands of one `stream` are carried out in the order in which they are given; 0: it does not matter.
   virtual void propose(Bytes command, replica::Done done, std::uint64_t stream = 0) = 0;
   virtual void read(replicated_log::ReadMode mode, replica::ReadDone done) = 0;
+  // `done`, which first writes the outcome to the audit log, if there is one. propose() does that by itself.
+  [[nodiscard]] virtual replica::Done audited(const Bytes& /*command*/, replica::Done done) { return done; }
   // Carries out a request that changes or backs up the ensemble (znode::is_administration).
   virtual void administer(znode::Request request, replica::Done done) = 0;
   [[nodiscard]] virtual std::string servers() const { return {}; }  // the text of /zookeeper/config

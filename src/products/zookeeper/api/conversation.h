@@ -66,7 +66,9 @@ class Conversation final : public http::Session, private znode::Client {
 
  private:
   enum class Stage { greeting, opening, open, proving };  // proving: a step of a login is under way
-  enum class Step { waits, under_way, ready, answered };  // ready: a read that may be made now
+  // doubted: this replica would refuse the command, and makes sure that it is not behind. ready: a read that
+  // may be made now.
+  enum class Step { waits, doubted, under_way, ready, answered };
   struct Asked {
     std::int32_t xid = 0;
     znode::OpCode type{};
@@ -75,6 +77,7 @@ class Conversation final : public http::Session, private znode::Client {
     Bytes body = {};       // a command as it is proposed, or a read's record; then the answer
     Clock::time_point at;
     Held held = {};
+    bool judged = false;  // by a state that was current
   };
 
   // What comes in.
@@ -105,6 +108,9 @@ class Conversation final : public http::Session, private znode::Client {
   void advance();
   bool advance_once();
   bool start(Asked& asked);
+  [[nodiscard]] std::optional<znode::Answer> refusal_of(const Asked& asked);
+  void judge_when_current(std::uint64_t number);
+  void log_refusal(std::uint64_t number, znode::Answer refusal);
   void finished(std::uint64_t number, replica::Outcome<Bytes> outcome);
 
   // What goes out.

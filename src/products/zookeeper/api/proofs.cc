@@ -26,7 +26,11 @@ bool Conversation::known_by(std::string_view scheme) const {
 
 bool Conversation::must_log_in() const {
   const auto& schemes = port_.settings().required_schemes;
-  return !schemes.empty() && std::ranges::none_of(schemes, [this](const auto& one) { return known_by(one); });
+  return !schemes.empty() && std::ranges::none_of(std::get<znode::Request>(request_).identities,
+                                                  [&](const znode::Identity& proven) {
+                                                    return schemes.contains(proven.scheme) ||
+                                                           schemes.contains(proven.scheme + ":" + proven.id);
+                                                  });
 }
 
 void Conversation::add_identity(znode::Identity proven) {

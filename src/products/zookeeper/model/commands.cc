@@ -91,6 +91,25 @@ Implementation::Answered Implementation::execute(const Request& request, storage
   return answered;
 }
 
+// A tree that is not saved leaves no trace.
+std::optional<Answer> Implementation::refusal_of(const Request& request) {
+  const auto type = static_cast<OpCode>(request.type);
+  if (type == OpCode::reconfig || type == OpCode::close_session) return std::nullopt;
+  const Requester who{request.session, request.identities, request.enforce_quota};
+  Tree tree(*engine_, quotas_, nullptr, {state_.zxid + 1, request.time, state_.log_time});
+  std::string response;
+  Error error = Error::marshalling_error;
+  if (type == OpCode::multi) {
+    error = carry_out_multi(request.body.view(), who, tree, response);
+  } else if (jute::Reader in(request.body.view()); const auto operation = read_operation(type, in)) {
+    error = carry_out(*operation, who, tree, response);
+  }
+  if (error == Error::ok) return std::nullopt;
+  if (type == OpCode::multi && error != Error::marshalling_error)
+    return Answer{state_.zxid, Error::ok, Bytes::adopt(std::move(response))};
+  return Answer{state_.zxid, error, {}};
+}
+
 Implementation::Answered Implementation::execute(const OpenSession& open, storage::Transaction& txn) {
   ++state_.zxid;
   const std::int64_t id = Sessions::new_id(open.server, open.time, state_);

@@ -44,6 +44,7 @@ class Implementation final : public ZnodeModel {
   void identify(ConnectionId connection, std::vector<Identity> identities) override;
   void disconnect(ConnectionId connection) override { hub_.disconnect(connection); }
   Bytes read(ConnectionId connection, OpCode type, std::string_view body) override;
+  [[nodiscard]] std::optional<Answer> refusal_of(const Request& request) override;
   [[nodiscard]] std::int64_t zxid() const override { return state_.zxid; }
   [[nodiscard]] Statistics statistics() const override;
   [[nodiscard]] std::vector<SessionInfo> sessions() const override { return sessions_.list(state_.log_time); }

@@ -195,6 +195,9 @@ class ZnodeModel : public Model {
   // setWatches finds to have been missed are given to the client before it returns.
   virtual Bytes read(ConnectionId connection, OpCode type, std::string_view body) = 0;
 
+  // The answer to a request if the applied state refuses it, and else nothing. It changes nothing.
+  [[nodiscard]] virtual std::optional<Answer> refusal_of(const Request& /*request*/) { return std::nullopt; }
+
   // Of the applied state: what a reply to `ping` carries, and what a client must not have seen more than.
   [[nodiscard]] virtual std::int64_t zxid() const = 0;
   [[nodiscard]] virtual Statistics statistics() const = 0;

@@ -36,8 +36,11 @@ class ZookeeperKeyspace final : public Service, private api::zookeeper::Backend 
     ensemble_.administer(std::move(request), std::move(done));
   }
   [[nodiscard]] std::string servers() const override { return ensemble_.text(); }
+  [[nodiscard]] replica::Done audited(const Bytes& command, replica::Done done) override {
+    return audit_ ? audit_->recording(command, std::move(done)) : std::move(done);
+  }
   void propose(Bytes command, replica::Done done, std::uint64_t stream) override {
-    if (audit_) done = audit_->recording(command, std::move(done));
+    done = audited(command, std::move(done));
     served_.keyspace.propose(std::move(command), std::move(done), stream);
   }
   void read(replicated_log::ReadMode mode, replica::ReadDone done) override {
