@@ -4,7 +4,7 @@ quorate_library(verbs
   SOURCES
     bench.cc ${SOURCES}/host/command/command.cc ${SOURCES}/host/command/connect.cc verbs.cc ${SOURCES}/products/zookeeper/verbs/znode.cc
     cluster/downgrade.cc cluster/endpoint.cc cluster/keyspace.cc cluster/member.cc cluster/nodes.cc
-    cluster/pool.cc cluster/pool_keyspaces.cc cluster/survey.cc
+    cluster/policy.cc cluster/pool.cc cluster/pool_keyspaces.cc cluster/survey.cc
     ${SOURCES}/products/zookeeper/verbs/export_zookeeper.cc ${SOURCES}/products/etcd/verbs/import.cc ${SOURCES}/products/consul/verbs/import_consul.cc ${SOURCES}/products/zookeeper/verbs/import_zookeeper.cc ${SOURCES}/products/etcd/verbs/mirror.cc ${SOURCES}/host/command/new_file.cc data/snapshot.cc
     ${SOURCES}/products/redis/verbs/redis_snapshot.cc ${SOURCES}/products/redis/verbs/redis_session.cc
     ${SOURCES}/host/command/snapshot_files.cc data/whole_cluster.cc

@@ -71,7 +71,11 @@ Plan::Changes Plan::creations(std::uint32_t pods) const {
     create.set_protocol(wanted.protocol);
     create.set_port(wanted.port);
     create.set_replicas(std::min(wanted.copies, serving(pods)));
-    for (const auto& setting : wanted.settings) create.add_settings(setting);
+    for (const auto& setting : wanted.settings) {
+      // The chart's values have no other place for what `quorate keyspace create --open` says.
+      const bool of_login = setting == "open=true" || setting == "open=false";
+      of_login ? create.set_open(setting == "open=true") : create.add_settings(setting);
+    }
   }
   return all;
 }

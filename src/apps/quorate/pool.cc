@@ -95,7 +95,7 @@ class Pool::Running final : private cluster::Listener {
     pool->listen(this);
     if (pool->founded()) changed();
     porter_.emplace(**node, *pool,
-                    joining::Terms{.certificate_suffices = !options.ca_file.empty(),
+                    joining::Terms{.policy = joining::policy_of({}, !options.ca_file.empty()),
                                    .token_source = "Pool::token() gives it"});
     host.start([this] { porter_.reset(); });
     return {};

@@ -13,6 +13,10 @@ namespace {
 // The id of a seat: this tag, 32 bits that count the pool's seats, and 16 for the number of its node.
 constexpr std::uint64_t seat_tag = 0x5ea7;
 
+// Release 0.3 does not start with a record that it does not know. This one keeps it from running a pool whose
+// policy it would not enforce, and from replaying a directory's log that it would misread.
+constexpr const char* policy_record = "policy";
+
 template <class Map, class Key>
 const typename Map::mapped_type* row_in(const Map& rows, const Key& key) {
   const auto found = rows.find(key);
@@ -149,7 +153,10 @@ void Atlas::store(const Delta& delta, const Put& put) const {
   for (const Serial serial : dropped_by(delta)) put("k" + std::to_string(serial), {});
   put("h", codec::encode(delta.head));
   for (const auto& row : delta.nodes) put("n" + to_string(row.id), codec::encode(row));
-  for (const auto& row : delta.keyspaces) put("k" + std::to_string(row.serial), codec::encode(row));
+  for (const auto& row : delta.keyspaces) {
+    put("k" + std::to_string(row.serial), codec::encode(row));
+    if (row.serial == directory_serial && !row.spec.settings.empty()) put(policy_record, Bytes::literal("1"));
+  }
 }
 
 bool Atlas::load(std::string_view key, const Bytes& value) {
@@ -158,6 +165,7 @@ bool Atlas::load(std::string_view key, const Bytes& value) {
     put(*std::move(row));
     return true;
   };
+  if (key == policy_record) return true;
   if (key.starts_with('n')) return put_decoded(codec::decode<NodeRow>(value));
   if (key.starts_with('k')) return put_decoded(codec::decode<KeyspaceRow>(value));
   auto head = codec::decode<Head>(value);

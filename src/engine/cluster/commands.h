@@ -38,6 +38,16 @@ struct SetToken {
   bool renew = false;  // else one that is there stays
 };
 
+// What a new node must show, from the least to the most (policy.h).
+enum class Admits : std::uint8_t { certificate, token, nobody };
+struct SetPolicy {  // since release 0.4
+  std::optional<Admits> admits{};
+  std::vector<std::string> allow{};  // as Policy::names has them
+  std::vector<std::string> disallow{};
+  std::vector<std::string> revoke{};  // as Policy::revoked has them
+  std::vector<std::string> unrevoke{};
+};
+
 // Of nodes.
 
 struct Found {
@@ -77,8 +87,8 @@ struct Fail {  // this replica has stopped
   NodeId seat{};
 };
 
-using Change =
-    std::variant<Create, Drop, Amend, SetDuty, SetToken, Found, Admit, Describe, Adopt, Move, Report, Fail>;
+using Change = std::variant<Create, Drop, Amend, SetDuty, SetToken, Found, Admit, Describe, Adopt, Move,
+                            Report, Fail, SetPolicy>;
 
 struct Command {
   std::uint64_t request = 0;  // a repetition with the same one gets the first answer; 0: it may run again
@@ -94,6 +104,7 @@ BOOST_DESCRIBE_STRUCT(Drop, (), (serial))
 BOOST_DESCRIBE_STRUCT(Amend, (), (serial, replicas, pinned, protocol, gateways, bytes))
 BOOST_DESCRIBE_STRUCT(SetDuty, (), (node, duty))
 BOOST_DESCRIBE_STRUCT(SetToken, (), (token, renew))
+BOOST_DESCRIBE_STRUCT(SetPolicy, (), (admits, allow, disallow, revoke, unrevoke))
 BOOST_DESCRIBE_STRUCT(Found, (), (charter))
 BOOST_DESCRIBE_STRUCT(Admit, (), (node, machine, dead))
 BOOST_DESCRIBE_STRUCT(Describe, (), (node, machine))

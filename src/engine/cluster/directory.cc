@@ -1,5 +1,6 @@
 #include "cluster/directory.h"
 
+#include "cluster/policy.h"
 #include "cluster/rules.h"
 #include "core/codec.h"
 #include "crypto/sha256.h"
@@ -7,6 +8,7 @@
 namespace quorate::cluster {
 namespace {
 
+constexpr const char* policy_ability = "a policy for nodes";
 constexpr storage::Table atlas_table{1};
 constexpr storage::Table answers_table{2};
 constexpr std::size_t answers_kept = 1024;  // more than calls can be under way for, within their time-out
@@ -68,6 +70,14 @@ void Directory::remember(std::uint64_t request, const Answer& answer, storage::T
   txn.put(answers_table, std::to_string(place % answers_kept),
           codec::encode(Remembered{place, request, answer}));
   if (asked_.size() > answers_kept) answers_.erase(asked_.extract(asked_.begin()).mapped());
+}
+
+std::vector<std::string> Directory::abilities() const { return {policy_ability}; }
+
+std::vector<std::string> Directory::relies_on() const {
+  std::vector<std::string> used;
+  if (has_stored_policy(atlas_)) used.emplace_back(policy_ability);
+  return used;
 }
 
 // The head counts every change and every seat.

@@ -24,6 +24,8 @@ class Directory final : public models::Model {
   std::optional<Bytes> periodic(const models::ClockReading& /*now*/) override { return std::nullopt; }
   Bytes query(const Bytes& /*request*/) override { return {}; }
   [[nodiscard]] Bytes digest() const override;
+  [[nodiscard]] std::vector<std::string> abilities() const override;
+  [[nodiscard]] std::vector<std::string> relies_on() const override;
 
  private:
   [[nodiscard]] Answer carry_out(const Change& change, storage::Transaction& txn);

@@ -222,7 +222,7 @@ void Pool::settle() {
 }
 
 void Pool::describe_self() {
-  const Describe describe{site_.self(), site_.config.machine};
+  const Describe describe{site_.self(), machine_};
   if (describing_ || atlas().node(site_.self())->machine == describe.machine || !effect_of(describe, atlas()))
     return;
   describing_ = true;

@@ -51,6 +51,9 @@ class Pool final : public node::Group, private node::Seating {
   void change(Change change, Done done);  // the atlas shows it when it is done
   void survey(Survey::Surveyed done) { survey_.ask(std::move(done)); }
   void route(Router::Route route, Router::Routed done);
+  // What this node tells the pool of itself. At first that is Config::machine.
+  [[nodiscard]] const Machine& machine() const { return machine_; }
+  void describe_as(Machine machine) { machine_ = std::move(machine); }
   // For the listener there.
   void tell(NodeId to, Bytes message) { site_.send(to, Aside{std::move(message)}); }
 
@@ -83,6 +86,7 @@ class Pool final : public node::Group, private node::Seating {
   [[nodiscard]] bool has_files() const;
 
   Site site_;
+  Machine machine_ = site_.config.machine;
   Copy copy_{site_};
   Pulse pulse_{site_, [this](NodeId node, Pulse::Standing standing) { standing_changed(node, standing); }};
   Calls calls_{site_, pulse_};

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "cluster/placement.h"
+#include "cluster/policy.h"
 #include "cluster/shard_groups.h"
 #include "cluster/witnesses.h"
 #include "core/id_text.h"
@@ -244,6 +245,18 @@ class Rules {
   Ruled operator()(const SetToken& set) {
     if (set.renew || delta_.head.token.empty()) delta_.head.token = set.token;
     return {};
+  }
+
+  // A replica of release 0.3 refuses this command as unknown. While there may be one, all must refuse it.
+  Ruled operator()(const SetPolicy& set) {
+    if (auto able = all_nodes_upgraded(*atlas_); !able) return able;
+    const auto before = stored_policy(*atlas_);
+    const auto after = before ? changed(*before, set) : before;
+    if (!after) return std::unexpected(after.error());
+    return edit(directory_serial, [&](KeyspaceRow& row) -> Ruled {
+      if (*after != *before) row.spec.settings = stored_form(*after);
+      return {};
+    });
   }
 
  private:

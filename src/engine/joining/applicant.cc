@@ -8,6 +8,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "cluster/policy.h"
 #include "core/codec.h"
 #include "core/one_line.h"
 #include "net/join.h"
@@ -56,8 +57,10 @@ class Asking {
     const std::string& token = applicant_.token;
     if (token.empty() && !seed.tls)
       return {Verdict::Kind::refused, "it needs " + applicant_.token_name + ", or a certificate and https"};
-    const cluster::Application application{applicant_.describe(cluster::id_of_key(key_), key_, local),
-                                           crypto::random_seed()};
+    cluster::Application application{applicant_.describe(cluster::id_of_key(key_), key_, local),
+                                     crypto::random_seed()};
+    // A list of revocations may not fit into the question. The node tells of its policy once it is in.
+    cluster::note_policy(application.machine, {});
     const auto invite =
         net::ask_to_join(seed, {.question = seal(application, token)}, 2s, applicant_.dial_tls);
     const auto told =

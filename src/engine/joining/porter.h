@@ -4,11 +4,13 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
 #include "cluster/admission.h"
 #include "cluster/pool.h"
+#include "joining/enforcer.h"
 #include "runtime/node.h"
 
 namespace quorate::joining {
@@ -17,8 +19,9 @@ namespace quorate::joining {
 
 struct Terms {
   std::string cluster_name{};
-  bool certificate_suffices = false;  // whoever reaches the port at all has shown one of the cluster's CA
-  std::string token_source{};         // tells an applicant where to get one
+  cluster::Policy policy{};       // that this node's configuration demands: see policy_of()
+  std::string token_source{};     // tells an applicant where to get one
+  std::string revocation_list{};  // the file of the port for peers; empty: none
 };
 
 class Porter {
@@ -30,11 +33,19 @@ class Porter {
 
  private:
   [[nodiscard]] std::string answer(const std::string& question);
-  [[nodiscard]] cluster::Verdict judge(const cluster::Machine& applicant);
+  struct Request {
+    cluster::Machine machine;
+    net::Visitor visitor;
+    bool has_token = false;
+  };
+  [[nodiscard]] cluster::Verdict judge(const Request& request);
+  [[nodiscard]] std::optional<cluster::Verdict> objection(const Request& request);
+  void admit(NodeId id, const Request& request);
 
   runtime::Node& node_;
   cluster::Pool& pool_;
   Terms terms_;
+  Enforcer enforcer_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>();  // the pool answers its calls when it closes
   std::set<NodeId> under_way_;
   std::map<NodeId, std::string> refusals_;  // until the applicant has heard them

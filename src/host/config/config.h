@@ -62,6 +62,7 @@ struct Zookeeper {                 // of a keyspace with that model; zoo.cfg's n
   bool read_only_sessions = false;         // (localSessionsEnabled)
   api::zookeeper::Tuning tuning;
   std::vector<net::Address> listen_prometheus;  // (metricsProvider.httpPort) for /metrics alone
+  std::string password;  // every client must prove the digest of "root:" and this; empty: none need to
 };
 
 // Of JSON Web Tokens, by which users are known: files, and how they sign (api/etcd/jwt.h).
@@ -128,6 +129,8 @@ struct Keyspace {
   std::string leader = {};                              // a node or a region that the lead is pinned to
   replica::ReadLevel reads = {};                        // of requests that name no level
   ShardConfig shards{};
+  // The administrators that a pool has created it with, and the hashes of their passwords (server/logins.h).
+  std::map<std::string, std::string> first_users = {};
 };
 
 struct Site {  // where a node stands (docs/guide/far-apart.md)

@@ -184,6 +184,7 @@ Zookeeper read_zookeeper(Section& section) {
   settings.max_client_connections = section.number("max_client_connections", 0, 0, 1'000'000);
   if (section.find("words")) settings.words = section.texts("words");
   settings.super_digest = section.text("super_digest", "");
+  settings.password = section.text("password", "");
   const auto algorithm = digest_algorithm_named(section.text("digest_algorithm", settings.digest_algorithm));
   if (!algorithm)
     section.fail(*section.find("digest_algorithm"), "digest_algorithm",

@@ -18,6 +18,7 @@ constexpr std::array of_the_node = {"name",      "model",          "protocol", "
 // What [[keyspace]] can not say.
 constexpr const char* loopback_key = "loopback_only";
 constexpr const char* admin_key = "runs_pool";
+constexpr const char* first_users_key = "first_users";
 constexpr const char* anonymous_key = "certificates_name_no_user";
 
 std::string written(const toml::table& table) {
@@ -118,7 +119,7 @@ std::expected<void, std::string> put_setting(toml::table& table, const std::stri
   const std::string key = trimmed(setting.substr(0, equals));
   if (equals == std::string::npos || key.empty())
     return std::unexpected("a setting must be KEY=VALUE, and is \"" + one_line(setting) + "\"");
-  if (std::ranges::count(of_the_node, key) != 0)
+  if (std::ranges::count(of_the_node, key) != 0 || key.starts_with(first_users_key))
     return std::unexpected("'" + key + "' is no setting of a pool's keyspace");
   const std::string value = trimmed(setting.substr(equals + 1));
   toml::table* into = &table;
@@ -158,10 +159,27 @@ PoolHost pool_host(const Config& node) {
   return host;
 }
 
-bool runs_pool(const Keyspace& keyspace, const Config& node) {
+const Keyspace* guard_in_file(const Config& node) {
   auto first = std::ranges::find(node.keyspaces, "etcd", &Keyspace::model);
   if (first == node.keyspaces.end()) first = std::ranges::find(node.keyspaces, "consul", &Keyspace::model);
-  return keyspace.runs_pool || (first != node.keyspaces.end() && first->name == keyspace.name);
+  // A ledger comes last, because a chain can be in no pool.
+  if (first == node.keyspaces.end())
+    first = std::ranges::find_if(node.keyspaces, [](const Keyspace& each) { return !each.ethereum; });
+  if (first == node.keyspaces.end()) first = node.keyspaces.begin();
+  return first == node.keyspaces.end() ? nullptr : &*first;
+}
+
+bool says_runs_pool(const std::string& text) {
+  try {
+    return toml::parse(text)[admin_key].value_or(false);
+  } catch (const toml::parse_error&) {
+    return false;
+  }
+}
+
+bool runs_pool(const Keyspace& keyspace, const Config& node) {
+  const Keyspace* guard = guard_in_file(node);
+  return guard != nullptr ? guard->name == keyspace.name : keyspace.runs_pool;
 }
 
 std::string text_of(const Keyspace& keyspace, const Config& node) {
@@ -181,7 +199,8 @@ std::string text_of(const Keyspace& keyspace, const Config& node) {
 }
 
 std::expected<std::string, std::string> text_of(const std::vector<std::string>& given,
-                                                const std::string& model, const Keyspace& like) {
+                                                const std::string& model, const Keyspace& like,
+                                                const std::map<std::string, std::string>& first_users) {
   toml::table table;
   put_timing(table, like);
   if (model == "etcd" || model == "redis") table.insert("quota", "2GiB");
@@ -191,7 +210,28 @@ std::expected<std::string, std::string> text_of(const std::vector<std::string>& 
     if (auto put = put_setting(table, setting); !put) return std::unexpected(put.error());
   }
   if (table["tls"].value<bool>() == false) table.erase("tls");
+  if (!first_users.empty()) {
+    toml::table users;
+    for (const auto& [name, hash] : first_users) users.insert(name, hash);
+    table.insert(first_users_key, std::move(users));
+  }
   return written(table);
+}
+
+std::string tls_setting_like(const Keyspace& like) {
+  if (!serves_tls(like)) return {};
+  toml::table table = tls_table(*like.tls);
+  table.is_inline(true);
+  return "tls=" + written(table);
+}
+
+void show_own_certificate(Keyspace& keyspace, const Config& node) {
+  const Keyspace* guard = guard_in_file(node);
+  const tls::Settings* own = guard != nullptr && serves_tls(*guard) ? &*guard->tls : nullptr;
+  if (!node.keyspaces.empty() && serves_tls(node.keyspaces.front())) own = &*node.keyspaces.front().tls;
+  if (!keyspace.tls || (own == nullptr && node.pool.certificate.empty())) return;
+  keyspace.tls->certificate = own != nullptr ? own->certificate : node.pool.certificate;
+  keyspace.tls->key = own != nullptr ? own->key : node.pool.key;
 }
 
 std::expected<Keyspace, std::string> keyspace_of(const KeyspaceText& told, const Config& node,
@@ -207,7 +247,11 @@ std::expected<Keyspace, std::string> keyspace_of(const KeyspaceText& told, const
   const bool hidden = table[loopback_key].value_or(false) && !is_loopback(host.listens);
   const bool admin = table[admin_key].value_or(false);
   const bool anonymous = table[anonymous_key].value_or(false);
-  for (const char* key : {loopback_key, admin_key, anonymous_key}) table.erase(key);
+  std::map<std::string, std::string> first_users;
+  if (const toml::table* users = table[first_users_key].as_table()) {
+    for (const auto& [name, hash] : *users) first_users.emplace(name.str(), hash.value_or(std::string()));
+  }
+  for (const char* key : {loopback_key, admin_key, anonymous_key, first_users_key}) table.erase(key);
   table.insert_or_assign("name", told.name);
   table.insert_or_assign("model", told.model);
   table.insert_or_assign("protocol", told.protocol);
@@ -216,16 +260,11 @@ std::expected<Keyspace, std::string> keyspace_of(const KeyspaceText& told, const
   auto keyspace = read_keyspace_table(written(table), protocols, models);
   if (!keyspace) return keyspace;
   put_at_site(*keyspace, node);
-  // This node shows its own certificate, if it has one.
-  const tls::Settings* first =
-      node.keyspaces.empty() || !serves_tls(node.keyspaces.front()) ? nullptr : &*node.keyspaces.front().tls;
-  if (keyspace->tls && (first != nullptr || !node.pool.certificate.empty())) {
-    keyspace->tls->certificate = first != nullptr ? first->certificate : node.pool.certificate;
-    keyspace->tls->key = first != nullptr ? first->key : node.pool.key;
-  }
+  show_own_certificate(*keyspace, node);
   if (hidden) keyspace->client_urls.clear();
   keyspace->hidden = hidden;
   keyspace->runs_pool = admin;
+  keyspace->first_users = std::move(first_users);
   if (anonymous) keyspace->users_by_certificate = false;
   if (!keyspace->consul) return keyspace;
   if (auto settled = settle_agent(*keyspace, node.pool); !settled) return std::unexpected(settled.error());

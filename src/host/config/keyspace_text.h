@@ -4,6 +4,7 @@
 #pragma once
 
 #include <expected>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -16,8 +17,14 @@ namespace quorate::server {
 [[nodiscard]] std::string text_of(const Keyspace& keyspace, const Config& node);
 
 // Of a new keyspace. `given` are KEY=VALUE. Its time-outs and its TLS are those of `like`, unless given.
-[[nodiscard]] std::expected<std::string, std::string> text_of(const std::vector<std::string>& given,
-                                                              const std::string& model, const Keyspace& like);
+[[nodiscard]] std::expected<std::string, std::string> text_of(
+    const std::vector<std::string>& given, const std::string& model, const Keyspace& like,
+    const std::map<std::string, std::string>& first_users = {});
+
+// The setting "tls=...", which gives a keyspace the TLS of `like`. Empty if that has none.
+[[nodiscard]] std::string tls_setting_like(const Keyspace& like);
+// A keyspace with TLS that a pool has told of gets this node's certificate for clients, if it has one.
+void show_own_certificate(Keyspace& keyspace, const Config& node);
 
 struct KeyspaceText {
   std::string name;
@@ -32,9 +39,13 @@ struct KeyspaceText {
                                                                const std::vector<std::string>& protocols,
                                                                const std::vector<std::string>& models);
 
-// One keyspace lets its root run the pool: the first of the file whose model is etcd's, or else Consul's. The
-// others may have no users.
+// The login of one keyspace guards the pool: the first of the file whose model is etcd's, or else Consul's,
+// or else the first of any model. Null if the file has none. Where files differ, the pool's directory decides
+// (server/pool/guard.h).
+[[nodiscard]] const Keyspace* guard_in_file(const Config& node);
+// Whether this node takes the pool's calls at that keyspace's port.
 [[nodiscard]] bool runs_pool(const Keyspace& keyspace, const Config& node);
+[[nodiscard]] bool says_runs_pool(const std::string& text);  // of a keyspace, as text_of() gives it
 
 // Why a pool can not choose its members; empty if it can.
 [[nodiscard]] std::string why_unmovable(const Keyspace& keyspace);

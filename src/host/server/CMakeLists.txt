@@ -19,8 +19,10 @@ quorate_library(server
     ${SOURCES}/products/etcd/service/etcd_keyspace.cc identify.cc listeners.cc logless.cc metrics.cc models.cc replicas.cc restore.cc server.cc services.cc
     shutdown.cc
     far/far_keyspace.cc far/place_text.cc
-    pool/admin.cc pool/door.cc pool/joining.cc pool/refounding.cc pool/report.cc pool/setup.cc
+    pool/admin.cc pool/door.cc pool/guard.cc pool/joining.cc pool/policy_calls.cc pool/refounding.cc pool/report.cc pool/setup.cc
     pool/vigil.cc
+    ${SOURCES}/products/consul/service/consul_logins.cc ${SOURCES}/products/etcd/service/etcd_logins.cc ${SOURCES}/products/ethereum/service/ethereum_logins.cc
+    ${SOURCES}/products/redis/service/redis_logins.cc ${SOURCES}/products/zookeeper/service/zookeeper_logins.cc
     ${SOURCES}/products/etcd/service/shard/disk_watch.cc ${SOURCES}/products/etcd/service/shard/gateway_host.cc ${SOURCES}/products/etcd/service/shard/groups.cc ${SOURCES}/products/etcd/service/shard/sharding.cc
     ${SOURCES}/products/consul/service/consul_checks.cc ${SOURCES}/products/consul/service/consul_client.cc ${SOURCES}/products/consul/service/consul_failover.cc ${SOURCES}/products/consul/service/consul_keyspace.cc
     ${SOURCES}/products/consul/service/consul_links.cc ${SOURCES}/products/consul/service/consul_pool_calls.cc ${SOURCES}/products/consul/service/consul_presence.cc ${SOURCES}/products/consul/service/consul_servers.cc

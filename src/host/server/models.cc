@@ -4,14 +4,19 @@
 
 #include "consul/service/consul_client.h"
 #include "consul/service/consul_keyspace.h"
+#include "consul/service/consul_logins.h"
 #include "etcd/model/etcd_model.h"
 #include "etcd/service/etcd_keyspace.h"
+#include "etcd/service/etcd_logins.h"
 #include "etcd/service/shard/groups.h"
 #include "ethereum/service/ethereum_keyspace.h"
+#include "ethereum/service/ethereum_logins.h"
 #include "redis/model/redis_model.h"
 #include "redis/service/redis_keyspace.h"
+#include "redis/service/redis_logins.h"
 #include "zookeeper/model/znode_model.h"
 #include "zookeeper/service/zookeeper_keyspace.h"
+#include "zookeeper/service/zookeeper_logins.h"
 
 namespace quorate::server {
 namespace {
@@ -27,13 +32,13 @@ constexpr DataModel all_data_models[] = {
        // Larger answers go out in portions.
        return make_shardable_etcd(std::clamp<std::uint64_t>(answer_bytes / 4, 4U << 20U, 64U << 20U));
      },
-     &serve_as<EtcdKeyspace>},
+     &serve_as<EtcdKeyspace>, &etcd_logins},
     {"zookeeper",
      [](std::uint64_t) -> std::unique_ptr<models::Model> { return models::znode::ZnodeModel::create(); },
-     &serve_as<ZookeeperKeyspace>},
-    {"consul", &make_consul_model, &serve_consul, true, &start_consul_client},
-    {"redis", &make_redis_model, &serve_redis, false, nullptr, models::redis::tick_interval},
-    {"ethereum", &make_ethereum_model, &serve_ethereum},
+     &serve_as<ZookeeperKeyspace>, &zookeeper_logins},
+    {"consul", &make_consul_model, &serve_consul, &consul_logins, true, &start_consul_client},
+    {"redis", &make_redis_model, &serve_redis, &redis_logins, false, nullptr, models::redis::tick_interval},
+    {"ethereum", &make_ethereum_model, &serve_ethereum, &ethereum_logins},
 };
 
 }  // namespace

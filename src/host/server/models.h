@@ -15,10 +15,13 @@
 
 namespace quorate::server {
 
+struct Logins;
+
 struct DataModel {
   const char* name;
   std::unique_ptr<models::Model> (*make)(std::uint64_t answer_bytes);  // of one answer, at most
   std::unique_ptr<Service> (*serve)(const Served& served);
+  const Logins* logins;
   bool lists_nodes = false;  // its service wants to be told how they are
   // Runs at a node of a pool that does not serve the keyspace, until the result is dropped.
   std::shared_ptr<void> (*start_agent)(runtime::Node& node, const Config& config, Door& door) = nullptr;

@@ -10,6 +10,7 @@
 #include "registry/pool.h"
 #include "registry/registry.h"
 #include "server/far/far_keyspace.h"
+#include "server/logins.h"
 #include "server/logless.h"
 #include "server/models.h"
 
@@ -30,7 +31,11 @@ std::expected<runtime::KeyspaceConfig, std::string> keyspace_config(const Keyspa
   out.may_run = registry::served();
   out.runs = *std::move(runs);
   out.at_first = keyspace.protocol_at_first;
-  out.model = [make = (*model)->make, most = budget.answers] { return make(most); };
+  out.model = [kind = *model, most = budget.answers, first_users = keyspace.first_users] {
+    auto made = kind->make(most);
+    if (kind->logins->prepare != nullptr) kind->logins->prepare(*made, first_users);
+    return made;
+  };
   out.model_name = (*model)->name;
   out.settings.heartbeat = keyspace.heartbeat;
   out.settings.election_timeout = keyspace.election_timeout;

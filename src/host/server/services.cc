@@ -32,7 +32,7 @@ Services::Services(runtime::Node& node, cluster::Pool* pool, const Config& confi
           node.incarnation()),
       observatory_(std::make_unique<Observatory>(node, pool, config)) {
   if (pool_ == nullptr) return;
-  admin_ = std::make_unique<Admin>(node.context(), *pool_, config);
+  admin_ = std::make_unique<Admin>(node, *pool_, config);
   pool_->listen(this);
 }
 

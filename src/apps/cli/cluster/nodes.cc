@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "cli/cluster/policy.h"
 #include "cli/cluster/pool.h"
 #include "client/etcd.h"
 #include "command/text/text.h"
@@ -97,8 +98,12 @@ int nodes(std::vector<std::string> args) {
 }
 
 int node_verb(std::vector<std::string> args) {
-  Command command("node", "Let nodes in, and take them out: token, drain, resume, remove.", R"(EXAMPLES
+  Command command("node", "Let nodes in, and take them out: token, policy, drain, resume, remove.",
+                  R"(EXAMPLES
   quorate node token                            for `quorate serve --join`
+  quorate node policy                           who may be a node
+  quorate node policy --admit token             a certificate alone lets no node in
+  quorate node policy --revoke old.pem          no node accepts this certificate any more
   quorate node drain n2                         move its replicas to other nodes, and wait for that
   quorate node resume n2                        let it take replicas again
   quorate node remove n2                        drain it, and forget it; it stops)");
@@ -108,6 +113,7 @@ int node_verb(std::vector<std::string> args) {
   command
       .sub("token", "Print the token that lets a new node join.", [&] { return print_token(command, renew); })
       .add_flag("--renew", renew, "make a new one; nodes that have joined stay");
+  add_policy_verb(command);
   const auto verb = [&](const char* word, const char* summary,
                         void (*set)(ChangeRequest&, const std::string&)) -> CLI::App& {
     auto& app = command.sub(word, summary, [&, set] {

@@ -36,6 +36,12 @@ PoolState survey_pool(client::Client& cluster, bool for_backup) {
   return expect(cluster.call(survey_rpc, request));
 }
 
+quoratepb::PoolPolicy pool_policy(const Command& command) {
+  quoratepb::PoolSurveyRequest request;
+  request.set_with_policy(true);
+  return expect(command.connect()->call(survey_rpc, request)).policy();
+}
+
 // The server takes longer than usual to give up, and then says why.
 quoratepb::PoolChangeResponse change_pool(const Command& command,
                                           const quoratepb::PoolChangeRequest& request) {

@@ -16,6 +16,7 @@ using PoolState = quoratepb::PoolSurveyResponse;
 [[nodiscard]] std::optional<PoolState> look_at_pool(client::Client& cluster,
                                                     const std::string& keyspace = {});
 [[nodiscard]] PoolState survey_pool(client::Client& cluster, bool for_backup = false);  // throws Failure
+[[nodiscard]] quoratepb::PoolPolicy pool_policy(const Command& command);                // throws Failure
 quoratepb::PoolChangeResponse change_pool(const Command& command,
                                           const quoratepb::PoolChangeRequest& request);
 

@@ -37,7 +37,12 @@ const PoolKeyspace& the_keyspace(const PoolState& pool) {
 int create_keyspace(const Command& command, const quoratepb::PoolCreate& create) {
   quoratepb::PoolChangeRequest request;
   *request.mutable_create() = create;
-  change_pool(command, request);
+  const auto created = change_pool(command, request);
+  // The password is told before the wait, which may fail. Scripts read it from the JSON.
+  if (command.format() != Format::json && !created.login().empty()) {
+    print(created.login() + "\n");
+    if (!created.password().empty()) print("password " + created.password() + "\n");
+  }
   // Another endpoint may answer, which has not heard of it yet.
   const PoolState pool = await_pool(
       command, create.name(),
@@ -46,7 +51,8 @@ int create_keyspace(const Command& command, const quoratepb::PoolCreate& create)
                                                                           : "the keyspace has no leader yet";
       },
       time_to_elect);
-  const PoolKeyspace& keyspace = the_keyspace(pool);
+  PoolKeyspace keyspace = the_keyspace(pool);
+  keyspace.set_password(created.password());
   print(command.format() == Format::json
             ? json(keyspace) + "\n"
             : fmt::format("Keyspace {} created, with replicas at {}\nendpoints {}\n", keyspace.name(),
@@ -87,6 +93,7 @@ void add_pool_verbs(Command& command) {
     std::uint32_t port = 0;
     std::uint32_t replicas = 0;
     std::vector<std::string> settings;
+    bool open = false;
     bool sure = false;
   };
   const auto asked = std::make_shared<Asked>();
@@ -97,6 +104,7 @@ void add_pool_verbs(Command& command) {
     request.set_protocol(asked->protocol);
     request.set_port(asked->port);
     request.set_replicas(asked->replicas);
+    request.set_open(asked->open);
     for (const auto& setting : asked->settings) request.add_settings(setting);
     return create_keyspace(command, request);
   });
@@ -114,6 +122,7 @@ void add_pool_verbs(Command& command) {
       ->allow_extra_args(false)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
       ->type_name("KEY=VALUE");
+  create.add_flag("--open", asked->open, "give it no login, although the pool has one");
   drop.add_flag("--yes", asked->sure, "do not ask");
 }
 

@@ -5,6 +5,7 @@
 #include "cluster/founding.h"
 #include "cluster/names.h"
 #include "joining/applicant.h"
+#include "joining/enforcer.h"
 #include "joining/marks.h"
 #include "quorate/detail/config.h"
 #include "quorate/detail/guest.h"
@@ -142,6 +143,7 @@ std::expected<PoolConfig, std::string> config_of(const PoolOptions& options, Sta
                   .peer_urls = config.node.peer_urls,
                   .key = key->public_bytes()};
   if (options.witness) pool.machine.witness_of = registry::witnessed_names();
+  cluster::note_policy(pool.machine, joining::policy_of({}, !options.ca_file.empty()));
   auto joined = get_in(options, config);
   if (!joined) return std::unexpected(joined.error());
   config.node.identity = std::move(joined->identity);

@@ -15,6 +15,8 @@
 #include "registry/options.h"
 #include "registry/registry.h"
 #include "server/logless.h"
+#include "server/pool/guard.h"
+#include "server/pool/policy_calls.h"
 #include "server/pool/report.h"
 #include "server/pool/setup.h"
 
@@ -46,10 +48,20 @@ std::expected<void, std::string> check_protocol(const std::string& name) {
 }  // namespace
 
 void Admin::survey(const quoratepb::PoolSurveyRequest& request, Surveyed done) {
+  // The caller has shown the login of a keyspace that may be open to anybody. Settings may hold secrets.
+  const bool trusted = guard_objection({node_, pool_, config_}).empty();
+  const auto answer = [this, request, trusted, done = std::move(done)](quoratepb::PoolSurveyResponse report) {
+    if (trusted && (request.with_policy() || request.for_backup()))
+      *report.mutable_policy() = report_on_policy(pool_.atlas(), config_);
+    for (auto& keyspace : *report.mutable_keyspaces()) {
+      if (!trusted) keyspace.clear_settings();
+    }
+    done(report);
+  };
   if (!pool_.founded())
-    return done(request.for_backup() ? report_on_files(config_) : quoratepb::PoolSurveyResponse());
-  pool_.survey([this, request, done = std::move(done)](const cluster::Survey::Loads& loads) {
-    done(report_on(pool_, loads, request, config_));
+    return answer(request.for_backup() ? report_on_files(config_) : quoratepb::PoolSurveyResponse());
+  pool_.survey([this, request, answer](const cluster::Survey::Loads& loads) {
+    answer(report_on(pool_, loads, request, config_));
   });
 }
 
@@ -63,7 +75,8 @@ void Admin::change(const Request& request, Changed done) {
     return done(std::unexpected(status_of({true, "that is a shard: see `quorate shard --help`"})));
   if (!pool_.founded() && (request.has_create() || request.has_drop() ||
                            (request.has_amend() && !listed(request.amend().name())))) {
-    if (const Asked asked = change_of(request); !asked)
+    quoratepb::PoolChangeResponse unused;
+    if (const Asked asked = change_of(request, unused); !asked)
       return done(std::unexpected(status_of({true, asked.error()})));
   }
   pool_.refresh([this, request, done = std::move(done)](const std::expected<void, cluster::Refusal>& fresh) {
@@ -72,21 +85,26 @@ void Admin::change(const Request& request, Changed done) {
 }
 
 void Admin::change_now(const Request& request, const Changed& done) {
-  Asked asked = change_of(request);
-  if (!asked) return done(std::unexpected(status_of({true, asked.error()})));
+  if (const std::string why = guard_objection({node_, pool_, config_}); !why.empty())
+    return done(std::unexpected(status_of({true, why})));
   quoratepb::PoolChangeResponse response;
+  Asked asked = change_of(request, response);
+  if (!asked) return done(std::unexpected(status_of({true, asked.error()})));
   if (const auto* duty = std::get_if<cluster::SetDuty>(&*asked)) response.set_node(duty->node.value);
-  pool_.change(*std::move(asked), [this, response, tells_token = request.has_token(),
-                                   done](const std::expected<void, cluster::Refusal>& outcome) mutable {
-    if (!outcome) return done(std::unexpected(status_of(outcome.error())));
-    if (tells_token) response.set_token(pool_.atlas().head().token);
-    done(response);
-  });
+  pool_.change(*std::move(asked),
+               [this, response, tells_token = request.has_token(), tells_policy = request.has_policy(),
+                done](const std::expected<void, cluster::Refusal>& outcome) mutable {
+                 if (!outcome) return done(std::unexpected(status_of(outcome.error())));
+                 if (tells_token) response.set_token(pool_.atlas().head().token);
+                 if (tells_policy) *response.mutable_policy() = report_on_policy(pool_.atlas(), config_);
+                 done(response);
+               });
 }
 
-Admin::Asked Admin::change_of(const Request& request) const {
+Admin::Asked Admin::change_of(const Request& request, quoratepb::PoolChangeResponse& response) const {
   switch (request.change_case()) {
-    case Request::kCreate: return create(request.create());
+    case Request::kCreate: return create(request.create(), response);
+    case Request::kPolicy: return policy_change(request.policy(), pool_.atlas(), node_, config_);
     case Request::kAmend: return amend(request.amend());
     case Request::kDrain: return set_duty(request.drain(), cluster::Duty::draining);
     case Request::kResume: return set_duty(request.resume(), cluster::Duty::active);
@@ -102,7 +120,8 @@ Admin::Asked Admin::change_of(const Request& request) const {
   }
 }
 
-Admin::Asked Admin::create(const quoratepb::PoolCreate& asked) const {
+Admin::Asked Admin::create(const quoratepb::PoolCreate& asked,
+                           quoratepb::PoolChangeResponse& response) const {
   if (asked.name().starts_with(cluster::shard_prefix)) return std::unexpected("only shards have such names");
   if (!cluster::is_plain_name(asked.name()))
     return std::unexpected("a keyspace's name has 1 to 64 letters, digits, '-' and '_'");
@@ -115,17 +134,7 @@ Admin::Asked Admin::create(const quoratepb::PoolCreate& asked) const {
                      asked.port(), asked.replicas()};
   if (spec.protocol.empty()) spec.protocol = Keyspace().protocol;
   if (auto known = check_protocol(spec.protocol); !known) return std::unexpected(known.error());
-  // It is like the keyspace that runs the pool. A node that has joined has that in the atlas.
-  const auto& rows = pool_.atlas().keyspaces();
-  const auto first = std::ranges::find_if(
-      rows, [](const auto& each) { return each.second.from_file && each.second.spec.model == "etcd"; });
-  const auto own =
-      std::ranges::find_if(config_.keyspaces, [&](const auto& each) { return runs_pool(each, config_); });
-  if (own == config_.keyspaces.end() && first == rows.end())
-    return std::unexpected("this node has not heard of its pool yet");
-  const auto like = own == config_.keyspaces.end() ? keyspace_of(first->second.spec, config_) : *own;
-  if (!like) return std::unexpected(like.error());
-  const auto text = text_of({asked.settings().begin(), asked.settings().end()}, spec.model, *like);
+  const auto text = settings_of_new(spec, asked, {node_, pool_, config_}, response);
   if (!text) return std::unexpected(text.error());
   spec.settings = *text;
   const auto keyspace = keyspace_of(spec, config_);
@@ -151,7 +160,8 @@ Admin::Asked Admin::create(const quoratepb::PoolCreate& asked) const {
       return std::unexpected("TLS: " + context.error());
   }
   const auto has_port = [&](const auto& each) { return each.second.spec.port == spec.port; };
-  if (std::ranges::none_of(rows, has_port)) {  // else the directory names the keyspace that has it
+  if (std::ranges::none_of(pool_.atlas().keyspaces(),
+                           has_port)) {  // else the directory names the keyspace that has it
     const std::string host = pool_host(config_).listens;
     if (auto free = net::open_acceptor(io_, host == "localhost" ? "127.0.0.1" : host,
                                        static_cast<std::uint16_t>(spec.port));

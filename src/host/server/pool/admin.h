@@ -6,13 +6,14 @@
 #include "cluster/pool.h"
 #include "config/config.h"
 #include "etcd/api/pool_admin.h"
+#include "runtime/node.h"
 
 namespace quorate::server {
 
 class Admin final : public api::etcd::PoolAdmin {
  public:
-  Admin(boost::asio::io_context& io, cluster::Pool& pool, const Config& config)
-      : io_(io), pool_(pool), config_(config) {}
+  Admin(runtime::Node& node, cluster::Pool& pool, const Config& config)
+      : node_(node), io_(node.context()), pool_(pool), config_(config) {}
 
   void survey(const quoratepb::PoolSurveyRequest& request, Surveyed done) override;
   void change(const quoratepb::PoolChangeRequest& request, Changed done) override;
@@ -21,11 +22,14 @@ class Admin final : public api::etcd::PoolAdmin {
   using Asked = std::expected<cluster::Change, std::string>;
 
   void change_now(const quoratepb::PoolChangeRequest& request, const Changed& done);
-  [[nodiscard]] Asked create(const quoratepb::PoolCreate& asked) const;
+  [[nodiscard]] Asked create(const quoratepb::PoolCreate& asked,
+                             quoratepb::PoolChangeResponse& response) const;
   [[nodiscard]] Asked amend(const quoratepb::PoolAmend& asked) const;
   [[nodiscard]] Asked set_duty(const std::string& name, cluster::Duty duty) const;
-  [[nodiscard]] Asked change_of(const quoratepb::PoolChangeRequest& request) const;
+  [[nodiscard]] Asked change_of(const quoratepb::PoolChangeRequest& request,
+                                quoratepb::PoolChangeResponse& response) const;
 
+  runtime::Node& node_;
   boost::asio::io_context& io_;
   cluster::Pool& pool_;
   const Config& config_;

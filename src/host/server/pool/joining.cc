@@ -54,7 +54,8 @@ joining::Terms terms_of(const Config& config) {
   const bool demanded = config.peer_tls && config.peer_tls->demands_certificates() &&
                         !config.peer_tls->ca.empty() && config.make_peer_certificate.empty() &&
                         std::ranges::all_of(config.listen_peers, &net::Address::tls);
-  return {config.cluster, demanded, "`quorate node token` prints it"};
+  return {config.cluster, joining::policy_of(config.peer_tls, demanded), "`quorate node token` prints it",
+          config.peer_tls && config.peer_tls->verify ? config.peer_tls->crl : std::string()};
 }
 
 std::expected<void, std::string> check_pooled_log(const Config& config) {

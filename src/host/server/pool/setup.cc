@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/policy.h"
 #include "cluster/rules.h"
 #include "cluster/shard_groups.h"
 #include "config/keyspace_text.h"
@@ -11,6 +12,7 @@
 #include "registry/witnessed.h"
 #include "server/logless.h"
 #include "server/models.h"
+#include "server/pool/joining.h"
 #include "server/proof/settings.h"
 
 namespace quorate::server {
@@ -59,13 +61,17 @@ cluster::Machine machine_of(const Config& config, NodeId self, const std::string
         std::ranges::find_if(keyspace.client_urls, [](const auto& each) { return each.starts_with("http"); });
     if (url != keyspace.client_urls.end()) listens[keyspace.name] = *url;
   }
-  return {.name = cluster::is_plain_name(config.name, "-_.") ? config.name : to_hex(self),
-          .zone = config.pool.zone,
-          .host = pool_host(config).advertised,
-          .peer_urls = config.peer_urls,
-          .key = key,
-          .listens = std::move(listens),
-          .witness_of = config.site.witness ? registry::witnessed_names() : std::vector<std::string>()};
+  cluster::Machine machine{
+      .name = cluster::is_plain_name(config.name, "-_.") ? config.name : to_hex(self),
+      .zone = config.pool.zone,
+      .host = pool_host(config).advertised,
+      .peer_urls = config.peer_urls,
+      .key = key,
+      .listens = std::move(listens),
+      .witness_of = config.site.witness ? registry::witnessed_names() : std::vector<std::string>()};
+  cluster::note_policy(machine, terms_of(config).policy);
+  if (const Keyspace* guard = guard_in_file(config)) cluster::note_guard(machine, guard->name);
+  return machine;
 }
 
 std::expected<void, std::string> add_pool(runtime::NodeConfig& node, const Config& config,

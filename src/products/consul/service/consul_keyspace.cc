@@ -41,7 +41,8 @@ api::consul::Settings port_settings(const Served& served, const models::consul::
       .max_txn_ops = served.config.max_txn_ops,
       .session_ttl_min = config.session_ttl_min,
       .cluster = served.node.cluster().value,
-      .max_keys_bytes = std::min<std::size_t>(api::consul::Settings().max_keys_bytes, served.answer_bytes)};
+      .max_keys_bytes = std::min<std::size_t>(api::consul::Settings().max_keys_bytes, served.answer_bytes),
+      .initial_token = config.initial_management_token};
 }
 
 api::dns::Settings dns_settings(const Consul& config, const api::consul::Settings& agent) {

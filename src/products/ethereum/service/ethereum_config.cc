@@ -30,6 +30,7 @@ std::shared_ptr<const Ethereum> read_ethereum(Section& section, const Keyspace& 
     table->fail(*table->find("development"), "development",
                 "has a genesis of its own; remove one of the two");
   ethereum->admin_token = table->text("admin_token", "");
+  ethereum->client_token = table->text("client_token", "");
   ethereum->key_file = table->text("key_file", "");
   ethereum->miner = table->text("miner", "");
   ethereum->hash_rate = table->number("hash_rate", 0, 1, 10'000'000);

@@ -14,6 +14,7 @@ struct Ethereum {
   std::string genesis;       // a file; empty: that of the other members
   bool development = false;  // a genesis whose keys everybody knows
   std::string admin_token;
+  std::string client_token;  // that every request needs, unless it has the one above; empty: none does
   // Of a chain.
   std::string key_file;           // of its validator
   std::string miner;              // an address

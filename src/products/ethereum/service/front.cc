@@ -31,7 +31,8 @@ LedgerFront::LedgerFront(const Premises& premises, Owner owner)
       port_(premises.io, owner_.backend,
             {premises.config.name, premises.config.ethereum->admin_token,
              // A chain refuses all that an operator may ask, and its words say what to do instead.
-             premises.config.ethereum->development || stands_alone(premises.config)},
+             premises.config.ethereum->development || stands_alone(premises.config),
+             premises.config.ethereum->client_token},
             rules(), *this),
       listeners_(premises) {
   port_.backlog->limit = premises.answer_bytes;

@@ -13,6 +13,9 @@ Redis read_redis(Section& of_keyspace) {
   redis.password_file = section->text("password_file", "");
   if (section->find("password_file") != nullptr && redis.password_file.empty())
     section->fail(*section->find("password_file"), "password_file", "must name a file");
+  redis.password = section->text("password", "");
+  if (section->find("password") != nullptr && (redis.password.empty() || redis.password.size() > 512))
+    section->fail(*section->find("password"), "password", "must have 1 to 512 bytes");
   if (const auto* node = section->raw().get("requirepass"))
     section->fail(*node, "requirepass",
                   "is not taken; write the password to a file, and name it in password_file");

@@ -12,8 +12,8 @@ class Section;
 struct Keyspace;
 
 struct Redis {
-  // Not the password itself: a pool tells everybody the settings of its keyspaces.
   std::string password_file;
+  std::string password;  // counts where no file is named. A pool shows it to its operators
   std::uint64_t maxclients = 10'000;
   Duration timeout = 24h;  // of an idle connection; its client may be gone without a word
 };

@@ -17,7 +17,6 @@ namespace {
 
 // The first line of the file. An editor may have put a BOM in front, and CRLF behind.
 std::expected<std::string, std::string> redis_password_in(const std::string& file) {
-  if (file.empty()) return "";
   std::string line;
   if (std::ifstream in(file); !in || (!std::getline(in, line) && !in.eof()))
     return std::unexpected("can not be read");
@@ -52,7 +51,7 @@ class RedisKeyspace final : public Service {
   std::expected<void, std::string> listen() override {
     const Keyspace& config = served_.config;
     const Redis redis = redis_of(config);
-    auto password = redis_password_in(redis.password_file);
+    auto password = redis.password_file.empty() ? redis.password : redis_password_in(redis.password_file);
     if (!password) {
       return std::unexpected("keyspace '" + config.name + "': redis.password_file: " +
                              one_line(redis.password_file) + " " + password.error());

@@ -7,6 +7,7 @@
 #include "zookeeper/model/paths.h"
 #include "zookeeper/model/tables.h"
 #include "zookeeper/model/znode_model.h"
+#include "zookeeper/service/zookeeper_logins.h"
 
 namespace quorate::server {
 namespace {
@@ -64,8 +65,9 @@ class ZnodeSubject final : public LogSubject<znode::ZnodeModel> {
       viewer.proof =
           znode::digest_identity(login.name + ":" + login.secret, settings().digest_algorithm.c_str()).id;
     }
-    const auto& required = settings().required_schemes;
-    if (!required.empty() && (viewer.proof.empty() || !required.contains("digest"))) viewer = {};
+    const std::set<std::string> required = required_proofs(settings());
+    const bool proven = required.contains("digest") || required.contains("digest:" + viewer.proof);
+    if (!required.empty() && (viewer.proof.empty() || !proven)) viewer = {};
     done(std::move(viewer));
   }
 

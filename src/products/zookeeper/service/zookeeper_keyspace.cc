@@ -6,6 +6,7 @@
 #include <spdlog/spdlog.h>
 
 #include "server/metrics.h"
+#include "zookeeper/service/zookeeper_logins.h"
 
 namespace quorate::server {
 namespace {
@@ -37,7 +38,7 @@ api::zookeeper::Settings settings_of(const Served& served) {
   settings.skip_acl = config.skip_acl;
   settings.enforce_quota = config.enforce_quota;
   settings.sasl = config.sasl;
-  settings.required_schemes = config.required_schemes;
+  settings.required_schemes = required_proofs(config);
   settings.read_only_sessions = config.read_only_sessions;
   if (config.read_only_mode) settings.words.insert("isro");  // by which clients look for a better server
   for (const auto& address : served.config.listen)
