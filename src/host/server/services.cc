@@ -37,7 +37,7 @@ Services::Services(runtime::Node& node, cluster::Pool* pool, const SpaceWatch& s
   node_.on_keyspace_failed(
       [this](KeyspaceId id, const std::string& reason) { return keyspace_failed(id, reason); });
   if (pool_ == nullptr) return;
-  admin_ = std::make_unique<Admin>(node.context(), *pool_, config);
+  admin_ = std::make_unique<Admin>(node, *pool_, config);
   pool_->listen(this);
   restorer_ = std::make_unique<backup::Restorer>(node, *pool_, config,
                                                  std::bind_front(&Admin::creation, admin_.get()));

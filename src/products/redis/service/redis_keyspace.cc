@@ -56,7 +56,7 @@ class RedisKeyspace final : public Service {
   std::expected<void, std::string> listen() override {
     const Keyspace& config = served_.config;
     const Redis redis = redis_of(config);
-    auto password = redis_password_in(redis.password_file);
+    auto password = redis.password_file.empty() ? redis.password : redis_password_in(redis.password_file);
     if (!password) return std::unexpected("keyspace '" + config.name + "': " + password.error());
     port_.emplace(*backend_, api::redis::Settings{
                                  std::move(*password), static_cast<std::uint32_t>(config.max_request_bytes),

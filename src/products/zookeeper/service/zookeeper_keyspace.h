@@ -36,6 +36,9 @@ class ZookeeperKeyspace final : public Service, private api::zookeeper::Backend 
     ensemble_.administer(std::move(request), std::move(done));
   }
   [[nodiscard]] std::string servers() const override { return ensemble_.text(); }
+  [[nodiscard]] replica::Done audited(const Bytes& command, replica::Done done) override {
+    return audit_ ? audit_->recording(command, std::move(done)) : std::move(done);
+  }
   void propose(Bytes command, replica::Done done, std::uint64_t stream) override;
   void read(replicated_log::ReadMode mode, replica::ReadDone done) override {
     served_.keyspace.read(mode, std::move(done));
