@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Every model and every kind of keyspace through backup, the loss of its majority, `quorate recover` and restore. The
 commands are those that the messages and docs/guide/recovery.md advise. Arguments choose tests by a part of their name."""
+import contextlib
 import re
 import shutil
 import sys
@@ -116,6 +117,54 @@ def the_flag_is_enough(kind: Kind) -> None:
             load.more()
 
 
+def what_the_survivors_voted_for_is_kept(kind: Kind) -> None:
+    """The member that answers clients is lost, so the others may have voted for a write and not executed it."""
+    with Site(kind) as site:
+        first, second, *_, last = site.nodes
+        site.start(*site.nodes)
+        with contextlib.ExitStack() as stack:
+            loads = [stack.enter_context(Load(site.store(last), 100_000 * number)) for number in range(6)]
+            loads[0].more()
+            for node in site.nodes:
+                node.process.kill()
+        for node in site.nodes:
+            node.kill()
+        assert re.search(r'You trust n1 and n2\..* n. confirms it', quorate('recover', first.data, second.data, '--yes'))
+        site.start(first)
+        site.store(first).check(number for load in loads for number in load.acknowledged)
+
+
+def survivors_that_contradict_each_other_are_refused() -> None:
+    """Two lives of one cluster stand for a member that lies."""
+    with Site(Kind('etcd', 'pbft')) as site:
+        for life, node in enumerate(site.nodes):
+            site.start(*site.nodes)
+            site.ask(node, 'put', 'life', str(life))
+            stop(*(each.process for each in site.nodes))
+            Path(node.data).rename(site.folder / f'life{life}')
+            shutil.rmtree(site.nodes[1 - life].data)
+        assert 'one of them lies' in quorate('recover', site.folder / 'life0', site.folder / 'life1', '--yes', fails=True)
+
+
+def a_damaged_copy_gives_way_to_the_next_best() -> None:
+    with Site(ETCD, 'flush_after_entries = 100') as site:
+        damaged, other = site.nodes
+        site.start(*site.nodes)
+        site.ask(damaged, 'put', 'first', 'v')
+        for number in range(250):
+            site.store(damaged).write(number)
+        stop(damaged.process, other.process)
+        tables = list(Path(damaged.data, 'state').rglob('*.sst'))
+        assert tables
+        for table in tables:
+            table.write_bytes(bytes(64) + table.read_bytes()[64:])
+        assert 'can not be used' in quorate('serve', *damaged.arguments, FORCE, fails=True)
+        plan = quorate('recover', damaged.data, other.data, '--yes')
+        assert 'from n2' in plan and "the copy of 'default' can not be used" in plan, plan
+        site.start(damaged)
+        site.store(damaged).check(range(250))
+
+
 def a_pool_goes_on_at_a_node_that_joined() -> None:
     with Site(Kind('etcd', 'raft', nodes=1)) as site:
         [founder] = site.nodes
@@ -143,7 +192,7 @@ def a_pool_goes_on_at_a_node_that_joined() -> None:
             with Load(store, 0) as load:
                 load.more()
             written.append(load.acknowledged)
-        site.lose(founder)
+        founder.kill()
         stop(survivor.process)
 
         backup = site.folder / 'backup'
@@ -152,13 +201,13 @@ def a_pool_goes_on_at_a_node_that_joined() -> None:
         quorate(*advised(PAGE, 'snapshot save backup --all', **names))
         quorate(*advised(PAGE, 'snapshot save orders.db', **names))
         advice = quorate(*advised(PAGE, 'recover /var/lib/quorate', **names), '--yes')
-        site.start(survivor)
+        site.start(founder, survivor)  # the founder is of the old cluster, and still the survivor's seed
         new = grow(site, survivor, advice)
         wait_for('the replicas to grow back', lambda: replicas_are(survivor, 'new', 'survivor'), LONG)
         for store, numbers in zip(stores(new), written, strict=True):
             store.check(numbers)
 
-        site.lose(survivor)
+        site.lose(founder, survivor)
         stop(new.process)
         new.arguments.append(FORCE)
         site.start(new)
@@ -268,6 +317,8 @@ def for_kind(test: Callable[[Kind], None], kind: Kind) -> Callable[[], None]:
 def main() -> int:
     forced = [Kind('etcd', 'raft', shards=True), Kind('redis', 'gossip'), Kind('redis', 'pbft', nodes=4), Kind('ethereum', 'pos')]
     tests = [*(for_kind(survives, kind) for kind in KINDS), *(for_kind(the_flag_is_enough, kind) for kind in forced),
+             *(for_kind(what_the_survivors_voted_for_is_kept, Kind('etcd', name, nodes=4)) for name in ('pbft', 'hotstuff')),
+             survivors_that_contradict_each_other_are_refused, a_damaged_copy_gives_way_to_the_next_best,
              a_pool_goes_on_at_a_node_that_joined, the_furthest_directory_counts_and_a_damaged_one_is_named,
              shards_come_from_several_nodes_with_their_transactions_and_leases, an_interrupted_recovery_is_finished]
     return int(run([test for test in tests if not sys.argv[1:] or any(part in test.__name__ for part in sys.argv[1:])]))
