@@ -228,8 +228,11 @@ def a_missing_log_is_named(history: Server) -> None:
     server = history.copy()
     for path in [*server.files('snapshot')[1:], server.files('log')[-2]]:
         os.remove(path)
-    taken, said = server.take_over()
-    assert not taken and 'are missing' in said, said
+    ends_empty = server.copy()
+    os.truncate(ends_empty.files('log')[-1], 16)  # its header
+    for each in (server, ends_empty):
+        taken, said = each.take_over()
+        assert not taken and 'are missing' in said, said
     taken, said = server.take_over('--incomplete')
     assert taken and 'are missing' in said and server.tree_under(OURS), said
 

@@ -244,6 +244,24 @@ TEST_F(ZooKeeperData, MissingTransactionsAreALoss) {
               ElementsAre(HasSubstr("the snapshot knows the transaction 0x200000009")));
 }
 
+TEST_F(ZooKeeperData, TheNameOfAnEmptyLogShowsAMissingOne) {
+  write("snapshot.200000001", snapshot());
+  log(OpCode::delete_node, DeleteTxn{"/a"});
+  write_log();
+  const std::string header = jute::encode(FileHeader{log_magic, 2, 0});
+  for (const std::string& content : {std::string(), header, header + std::string(100, '\0')}) {
+    for (const char* follows : {"log.200000003", "log.300000001"}) {
+      write(follows, content);
+      EXPECT_THAT(read().value().losses, IsEmpty()) << follows;
+      std::filesystem::remove(files / follows);
+    }
+    write("log.200000009", content);
+    EXPECT_THAT(read().value().losses,
+                ElementsAre(HasSubstr("between 0x200000002 and 0x200000009 are missing")));
+    std::filesystem::remove(files / "log.200000009");
+  }
+}
+
 TEST_F(ZooKeeperData, ALogWithoutASnapshotNeedsTrust) {
   zxid = 0;
   log(OpCode::create, CreateTxn{"/a", "x", everybody, false, 1});

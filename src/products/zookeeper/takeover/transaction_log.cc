@@ -45,6 +45,12 @@ class LogFile {
   LogFile(std::string name, const Rules& rules, Past& past)
       : name_(std::move(name)), rules_(rules), past_(past) {}
 
+  // A file is named after its first transaction. So it shows a gap even if the server died before it wrote
+  // one.
+  void check_name(std::int64_t first_zxid) {
+    if (first_zxid > past_.snapshot) note_gap_before(first_zxid);
+  }
+
   std::expected<void, std::string> read(std::string_view whole) {
     jute::Reader in(whole);
     FileHeader header;
@@ -84,6 +90,14 @@ class LogFile {
     }
   }
 
+  void note_gap_before(std::int64_t zxid) {
+    const bool new_epoch = epoch_of(zxid) > epoch_of(past_.zxid);
+    const std::int64_t next = (new_epoch ? start_of_epoch(epoch_of(zxid)) : past_.zxid) + 1;
+    if (zxid <= next) return;
+    past_.losses.push_back(
+        fmt::format("{}: the transactions between {:#x} and {:#x} are missing", name_, past_.zxid, zxid));
+  }
+
   bool apply(std::string_view record) {
     jute::Reader in(record);
     TxnHeader header;
@@ -91,12 +105,7 @@ class LogFile {
     if (!in.ok()) return false;
     past_.times.emplace_back(header.zxid, header.time);
     if (past_.transactions == 0 && header.zxid <= past_.snapshot) return true;
-    const bool new_epoch = epoch_of(header.zxid) > epoch_of(past_.zxid);
-    const std::int64_t next = (new_epoch ? start_of_epoch(epoch_of(header.zxid)) : past_.zxid) + 1;
-    if (header.zxid > next) {
-      past_.losses.push_back(fmt::format("{}: the transactions between {:#x} and {:#x} are missing", name_,
-                                         past_.zxid, header.zxid));
-    }
+    note_gap_before(header.zxid);
     past_.zxid = std::max(past_.zxid, header.zxid);
     ++past_.transactions;
     return past_.tree.apply(header, in.left());
@@ -118,8 +127,12 @@ std::expected<void, std::string> replay_logs(const std::filesystem::path& direct
   for (const NumberedFile& file : files) {
     const auto whole = read_file(file.path);
     if (!whole) return std::unexpected(whole.error());
-    if (whole->empty() && &file == &files.back()) break;  // the server died as it made the file
-    if (auto read = LogFile(file.path.string(), rules, past).read(*whole); !read) return read;
+    LogFile log(file.path.string(), rules, past);
+    const auto transactions_before = past.transactions;
+    if (!whole->empty() || &file != &files.back()) {  // else the server died as it made the file
+      if (auto read = log.read(*whole); !read) return read;
+    }
+    if (past.transactions == transactions_before) log.check_name(file.zxid);
   }
   return {};
 }
