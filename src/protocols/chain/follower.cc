@@ -238,7 +238,7 @@ bool Follower::keeps_slot(const Block& block, std::uint64_t slot, const Ledger::
 }
 
 bool Follower::ready(const Env& env) const {
-  return checked_ == ledger_.height() &&
+  return checked_ == ledger_.height() && host_->may_sign() &&
          (!hosted() || (!catching_up(env.now) && env.now >= quiet_until_ && !threat_));
 }
 

@@ -92,7 +92,9 @@ class Follower {
   }
   [[nodiscard]] std::uint64_t proven_work() const { return proven_work_; }  // of that chain, if by chance
   [[nodiscard]] bool awaits_proof(Instant now) const;                       // of a claim to more work
-  [[nodiscard]] bool catching_up(Instant now) const;            // or it has heard of no other member yet
+  [[nodiscard]] bool catching_up(Instant now) const;  // or it has heard of no other member yet
+  // A member's first message has said that it is ahead, and its blocks are still due.
+  [[nodiscard]] bool expects_blocks(Instant now) const { return now < quiet_until_; }
   [[nodiscard]] std::size_t heard_of(Instant now) const;        // other members, of late
   [[nodiscard]] virtual std::vector<NodeId> producers() const;  // whose blocks count now; none: anybody's
   // Judges a header. Whether its report is true is seen only by executing the chain.

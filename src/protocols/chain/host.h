@@ -36,6 +36,9 @@ class Host {
 
   // Its keys.
   [[nodiscard]] virtual NodeId identity() const = 0;  // as a producer
+  [[nodiscard]] virtual bool may_sign() const {
+    return true;
+  }  // false: it neither produces nor votes for now
   [[nodiscard]] virtual Bytes sign(NodeId as, std::string_view text) const = 0;
   [[nodiscard]] virtual bool verify(const Stake& by, std::string_view text, const Bytes& signature) const = 0;
   [[nodiscard]] virtual bool at_stake(const Bytes& key) const = 0;  // there is something to burn

@@ -39,6 +39,7 @@ struct Setup {
   std::uint64_t hash_rate = 0;                       // a second; 0: as many as one core does
   std::uint64_t keep_blocks = 0;                     // 0: all
   std::function<std::uint64_t(Instant)> clock = {};  // ms since 1970
+  bool guards_key = false;  // its key may have signed on another disk: see signing_guard.h
 };
 
 }  // namespace quorate::ledger

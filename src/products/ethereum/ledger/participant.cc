@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "ethereum/ledger/dismissals.h"
+#include "ethereum/ledger/signing_guard.h"
 #include "node/node.h"
 
 namespace quorate::ledger {
@@ -17,6 +18,9 @@ constexpr std::size_t signatures_a_turn = 32;
 constexpr std::size_t most_heard_bytes = 8U << 20U;
 constexpr std::size_t room_of_one_heard = 256;  // beside its bytes
 constexpr std::uint64_t hashes_a_job = 20'000;  // without a bound on the rate
+
+// Holds the address for which the protocol's records are complete, or `waiting` while they are for none.
+constexpr const char* signer_key = "ledger/signer";
 
 }  // namespace
 
@@ -47,9 +51,41 @@ class Participant::Host final : public Hosting {
   void outrun(NodeId by) override { its_.sources_.insert(by); }
   void warn(const std::string& words) override { its_.say(false, words); }
   void alarm(const std::string& words) override { its_.sound_alarm(words); }
+  bool may_sign() const override { return !guard_; }
+
+  void guard_key() {
+    const Setup& setup = its_.setup_;
+    if (!setup.guards_key || !setup.key) return;
+    const auto& records = its_.records();
+    const auto signer = records.find(signer_key);
+    // Release 0.3 wrote only the protocol's records, whose keys have no slash.
+    const bool has_records =
+        signer != records.end()
+            ? signer->second.view() == setup.key->address().view()
+            : std::ranges::any_of(records, [](const auto& each) { return !each.first.contains('/'); });
+    if (has_records) return;
+    its_.record(signer_key, Bytes::literal("waiting"));
+    const replicated_log::Settings& own = its_.config().settings;
+    guard_.emplace(SigningGuard::Terms{time(its_.node().io().env().now), setup.charter.terms.block_ms,
+                                       its_.members_.size(), own.initial.find(own.self) != nullptr});
+    inform(
+        "this data directory does not know what the validator's key has signed before. It signs once it "
+        "follows the chain of a majority of the nodes");
+  }
+  void tend_guard(Instant now) {
+    if (!guard_ || !guard_->allows(*its_.follower_, now)) return;
+    guard_.reset();
+    its_.record(signer_key, Bytes::copy(its_.setup_.key->address().view()));
+    inform("the validator signs from here on");
+  }
 
  private:
+  void inform(const std::string& words) {
+    its_.node().tap().say(node::Tap::Level::info, "keyspace " + its_.config().name + ": " + words);
+  }
+
   Participant& its_;
+  std::optional<SigningGuard> guard_;
   mutable Instant silent_until_;  // about other dismissals
 };
 
@@ -79,6 +115,7 @@ void Participant::say(bool grave, const std::string& words) const {
 void Participant::start() {
   node().membership_changed(id(), setup_.members);
   if (forgot()) mended();  // the records hold all that it has promised, and the rest comes again
+  host_->guard_key();
   alarm_ = own_row(state(), key::alarm);
   if (!alarm_.empty()) say(true, obstacle());
   node().io().set_timer(id(), chores_timer,
@@ -135,6 +172,7 @@ template <class Call>
 void Participant::drive(Call call) {
   if (!follows()) return;
   Env env = node().io().env();
+  host_->tend_guard(env.now);
   call(env);
   if (const auto broken = follower_->check_invariants()) {
     close();

@@ -107,6 +107,7 @@ std::expected<node::MakeStateful, std::string> chain_group(const Config& node, c
     return std::unexpected("keyspace.ethereum." + flaw);
   for (const auto& [id, info] : node.members)
     setup->members.members.push_back({id, Role::voter, codec::encode(info)});
+  setup->guards_key = true;
   setup->clock = [](Instant) {
     return static_cast<std::uint64_t>(
         std::max<std::int64_t>(0, std::chrono::system_clock::now().time_since_epoch() / 1ms));
