@@ -61,6 +61,9 @@ class Host {
   // To the first group of another keyspace. `invalid`: that was dropped.
   virtual Future<Answer> send_abroad(std::uint64_t keyspace, Bytes command) = 0;
 
+  // False if there is no pool yet, and the client is no operator of the cluster. `is_root`: it is root in
+  // this keyspace, or the keyspace has no users.
+  [[nodiscard]] virtual bool may_use_pool(bool /*is_root*/) { return true; }
   // The groups of shards. Both give the reason against it, or nothing.
   virtual Future<std::string> permit_shards() = 0;
   virtual Future<std::string> create_group(ShardId shard) = 0;  // may be repeated

@@ -165,9 +165,15 @@ Future<Result> Transactions::judge(Writing write) {
 Future<Result> Transactions::admit(Who who, etcdserverpb::TxnRequest request) {
   if (!names_a_key(request)) co_return no_key();
   if (!reach_.root.untouched()) co_return Result();
+  const bool may_use_pool = reach_.host.may_use_pool(!rights_.restricts(who));
   Writing write{std::move(who), etcd::command(etcd::Op::txn, request.SerializeAsString())};
   Result judged = co_await judge(std::move(write));
   if (judged.error != Error::none) co_return judged;
+  if (!may_use_pool) {
+    co_return refusal(
+        "a transaction across keyspaces needs a pool, and only root may found one, since that rules out "
+        "release 0.2. Root does so with `quorate node token`");
+  }
   const std::string objection = co_await reach_.host.permit_shards();
   if (!objection.empty())
     co_return refusal("a transaction across keyspaces needs what shards need, and " + objection);

@@ -1,5 +1,6 @@
 #include "etcd/service/shard/gateway_host.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <boost/asio/post.hpp>
@@ -99,6 +100,17 @@ Future<shard::Host::Answer> GatewayHost::send_abroad(std::uint64_t keyspace, Byt
 Future<std::string> objection_in(Future<shard::Host::Answer> told) {
   const shard::Host::Answer answer = co_await told;
   co_return answer ? answer->str() : replica::to_string(answer.error());
+}
+
+// Anybody is root in a keyspace without users. That makes nobody an operator where another keyspace has
+// users.
+bool GatewayHost::may_use_pool(bool is_root) {
+  if (node_.seating() != nullptr) return true;
+  if (model_.users().enabled()) return is_root;
+  return std::ranges::none_of(node_.keyspaces(), [this](const runtime::Keyspace* each) {
+    const auto* other = dynamic_cast<models::etcd::EtcdModel*>(&node_.keyspace(each->name())->model());
+    return other != nullptr && other->users().enabled();
+  });
 }
 
 Future<std::string> GatewayHost::permit_shards() {

@@ -28,6 +28,7 @@ class GatewayHost final : public shard::Host {
   shard::Future<Answer> refresh() override;
   shard::Future<Answer> send(shard::ShardId id, Way way, Bytes request) override;
   shard::Future<Answer> send_abroad(std::uint64_t keyspace, Bytes command) override;
+  [[nodiscard]] bool may_use_pool(bool is_root) override;
   shard::Future<std::string> permit_shards() override;
   shard::Future<std::string> create_group(shard::ShardId id) override;
   void keep_groups(std::map<shard::ShardId, std::uint64_t> kept, shard::ShardId below) override;
