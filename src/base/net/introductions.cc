@@ -6,6 +6,7 @@
 
 #include "core/beginning.h"
 #include "core/id_text.h"
+#include "net/about.h"
 #include "net/login_target.h"
 #include "net/peer.h"
 #include "net/peers.h"
@@ -61,6 +62,10 @@ bool Peers::took_part(NodeId id) const {
 }
 
 Control Peers::invitation(const Hello& hello) const {
+  const auto* source = dynamic_cast<const AboutSource*>(&handler_);
+  if (source != nullptr && hello.question == about_question)
+    return Invite{
+        .cluster = config_.cluster, .you = config_.self, .answer = codec::encode(source->about()).str()};
   if (answer_ && !hello.question.empty()) return Invite{.answer = answer_(hello.question)};
   Invite invite{.cluster = config_.cluster, .you = {}, .members = handler_.members()};
   if (took_part(hello.claims)) {  // wherever it is reached now
@@ -73,13 +78,15 @@ Control Peers::invitation(const Hello& hello) const {
     if (!invite.you.none()) {
       return Refuse{Refusal::not_member,
                     "keyspaces have the nodes " + to_hex(invite.you) + " and " + to_hex(member.id) +
-                        " at these peer URLs; remove the obsolete member (etcdctl member remove)"};
+                        " at these peer URLs; remove the obsolete member (quorate member remove)"};
     }
     invite.you = member.id;
   }
   if (invite.you.none()) {
     return Refuse{Refusal::not_member,
-                  "no member has these peer URLs yet; add it first (etcdctl member add)"};
+                  "no member has these peer URLs yet; add it first (quorate member add; on a chain, "
+                  "node.peers of every node). "
+                  "If a pool chooses the members, start this node with `quorate serve --join` instead"};
   }
   invite.started = took_part(invite.you);
   return invite;

@@ -176,8 +176,11 @@ void Peers::retry_later(Peer& peer, const std::string& reason) {
     peer.last_reason = reason;
   }
   peer.retry.expires_after(peer.backoff);
-  peer.backoff =
-      std::min(peer.backoff * 2, peer.quiet && !peer.in ? config_.last_quiet_retry : config_.last_retry);
+  // A first member that has lost its disk only learns of its cluster from these calls. So they slow down only
+  // where so many nodes call that one of them soon does.
+  constexpr std::size_t many_callers = 16;
+  const bool slow = peer.quiet && !peer.in && quiet_.size() > many_callers;
+  peer.backoff = std::min(peer.backoff * 2, slow ? config_.last_quiet_retry : config_.last_retry);
   peer.retry.async_wait([this, alive = alive_, id = peer.id](error_code error) {
     if (!error && *alive) dial_peer(peer_at(id));
   });

@@ -1,6 +1,7 @@
 #include "storage/wal.h"
 
 #include <algorithm>
+#include <atomic>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -12,6 +13,7 @@
 #include "storage/wal_codec.h"
 #include "storage/wal_format.h"
 #include "storage/wal_newest.h"
+#include "storage/wal_position.h"
 #include "storage/wal_recovery.h"
 #include "storage/wal_salvage.h"
 #include "storage/wal_segment.h"
@@ -110,6 +112,8 @@ class Log final : public Wal {
     const std::lock_guard lock(stats_mutex_);
     return stats_;
   }
+
+  [[nodiscard]] std::uint64_t durable_batch() const { return durable_batch_; }
 
  private:
   void begin_batch() {
@@ -241,6 +245,7 @@ class Log final : public Wal {
     stats.appended_bytes = appended_bytes_;
     stats.syncs = syncs_;
     stats.oldest_keyspace = keyspace;
+    durable_batch_ = next_batch_ - 1;
     const std::lock_guard lock(stats_mutex_);
     stats_ = stats;
   }
@@ -265,10 +270,13 @@ class Log final : public Wal {
   std::uint64_t syncs_ = 0;
   mutable std::mutex stats_mutex_;
   Stats stats_;
+  std::atomic<std::uint64_t> durable_batch_ = 0;
 };
 
 }  // namespace
 }  // namespace wal
+
+std::uint64_t last_durable_batch(const Wal& log) { return static_cast<const wal::Log&>(log).durable_batch(); }
 
 std::expected<Wal::Opened, WalError> Wal::open(Disk& disk, const WalConfig& config) {
   auto recovered = wal::recover(disk, {config.cluster, config.node});

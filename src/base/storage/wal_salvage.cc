@@ -155,7 +155,9 @@ Result<Wal::Salvage> abandon(Disk& disk) {
   if (!names) return std::unexpected(io_failure(names.error()));
   std::uint64_t last = noted_newest(*names);
   for (const auto& name : *names) last = std::max(last, parse_segment_name(name).value_or(0));
-  return Wal::Salvage{.records = {}, .last_segment = last};
+  // Nothing tells the number of the last batch, and the new log must go on above it (wal_position.h). No
+  // segment holds 2^32 batches.
+  return Wal::Salvage{.records = {}, .last_segment = last, .next_batch = (last + 1) << 32U};
 }
 
 IoResult<void> set_aside(Disk& disk, const std::vector<std::string>& names) {

@@ -112,8 +112,8 @@ std::expected<std::optional<Identity>, std::string> load_identity(storage::Disk&
   auto identity = parse(*text);
   if (!identity)
     return std::unexpected(
-        "the file 'identity' is damaged; restore it from a backup, or empty the "
-        "directory and add the node to the cluster again");
+        "the file 'identity' is damaged; restore it from a backup. Or remove this member, empty its "
+        "data directory and let it join as a new one");
   return identity;
 }
 

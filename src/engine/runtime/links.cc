@@ -6,7 +6,14 @@
 
 #include <spdlog/spdlog.h>
 
+#include "core/codec.h"
 #include "core/id_text.h"
+#include "runtime/data_loss.h"
+#include "runtime/features.h"
+#include "runtime/peer_finder.h"
+#include "runtime/progress_check.h"
+#include "runtime/reactor.h"
+#include "storage/wal_position.h"
 
 namespace quorate::runtime {
 
@@ -30,8 +37,45 @@ net::PeersConfig links_of(const NodeConfig& config, const Keys& keys) {
 }  // namespace
 
 Links::Links(boost::asio::io_context& context, const NodeConfig& config, std::shared_ptr<Keys> keys)
-    : keys_(std::move(keys)), peers_(context, links_of(config, *keys_), *this) {
+    : context_(context),
+      keys_(std::move(keys)),
+      peers_(context, links_of(config, *keys_), *this),
+      about_{node::keyspace_id(config.identity.token).value, false, config.peer_urls},
+      node_channel_(node::keyspace_id(node_channel_name)) {
   for (const auto& [peer, delay] : config.delays) delays_.try_emplace(peer, context, delay);
+}
+
+Links::~Links() = default;
+
+std::expected<void, std::string> Links::begin_run(node::Node& node, const NodeConfig& config,
+                                                  const node::Store& store, storage::Disk& log_disk,
+                                                  const storage::Wal& log) {
+  const Identity& identity = config.identity;
+  auto progress = Progress::begin(store.log_directory(), identity, keys_->own(), random_number(),
+                                  storage::last_durable_batch(log));
+  if (!progress) return std::unexpected(progress.error());
+  auto marks = PeerMarks::open(log_disk, identity);
+  if (!marks) return std::unexpected(marks.error());
+  const SendNodeMessage tell = [this](NodeId to, const NodeMessage& message) {
+    peers_.send(to, node_channel_, codec::encode(message));
+  };
+  ProgressCheck::Host host{
+      .tell = tell,
+      .transmit = [this](NodeId to, KeyspaceId group,
+                         Bytes frame) { peers_.send(to, group, std::move(frame)); },
+      .deliver = [this](NodeId from, KeyspaceId group, Bytes frame) { delay(from, group, std::move(frame)); },
+      .last_batch = [&log] { return storage::last_durable_batch(log); },
+      .contradicted =
+          [this](NodeId witness, Progress::Verdict verdict) {
+            if (const auto reason = data_loss_->judge_mark(witness, verdict)) stop_for_lost_data(*reason);
+          },
+      .peer_urls = config.peer_urls};
+  data_loss_ = std::make_unique<DataLossDetector>(node, identity, store.directory(), store.log_directory());
+  progress_ = std::make_unique<ProgressCheck>(context_, *std::move(progress), *std::move(marks),
+                                              std::move(host), identity.incarnation == 1);
+  finder_ = std::make_unique<PeerFinder>(context_, node, peers_, tell);
+  features_ = std::make_unique<FeatureSurvey>(context_, tell);
+  return {};
 }
 
 std::expected<void, std::string> Links::serve(node::Node& node, const std::vector<net::Address>& listen) {
@@ -40,6 +84,77 @@ std::expected<void, std::string> Links::serve(node::Node& node, const std::vecto
     if (auto port = peers_.listen(address); !port) return std::unexpected(port.error());
   }
   return {};
+}
+
+// The server has not yet told the node what to do when it is removed, so the node gets no news meanwhile.
+std::expected<void, std::string> Links::await_peers(std::chrono::milliseconds at_least) {
+  const auto until = std::chrono::steady_clock::now() + at_least;
+  awaiting_peers_ = true;
+  progress_->pause(true);
+  while (!node_->halted() && (progress_->waits_for_peers() || std::chrono::steady_clock::now() < until)) {
+    context_.run_one_for(std::chrono::milliseconds(20));
+    peers_.flush();
+  }
+  if (const auto& reason = node_->halted()) return std::unexpected(*reason);
+  static_cast<Reactor&>(node_->io()).post([this] {
+    awaiting_peers_ = false;
+    progress_->pause(false);
+    for (const auto& [by, from] : std::exchange(removals_told_, {})) node_->told_removed(by, from);
+  });
+  return {};
+}
+
+void Links::use_seeds(std::string seeds, bool tls) { finder_->use_seeds(std::move(seeds), tls); }
+
+void Links::stop() {
+  delays_.clear();
+  peers_.stop();
+  finder_.reset();
+  features_.reset();
+  progress_.reset();
+}
+
+void Links::stop_for_lost_data(const std::string& reason) const {
+  if (node_->halted()) return;
+  progress_->stop();
+  if (const auto marked = progress_->progress().mark_outdated(reason); !marked)
+    spdlog::error("{}", marked.error());
+  node_->halt(reason);
+}
+
+void Links::told_removed(NodeId by, const std::vector<KeyspaceId>& from) {
+  if (!awaiting_peers_) return node_->told_removed(by, from);
+  removals_told_[by] = from;
+}
+
+net::Hosted Links::hosted() const {
+  net::Hosted own = node_->fit().hosted();
+  own.protocols.emplace_back(node_channel_name);
+  return own;
+}
+
+// This comes before the keys are proven, because a pool hangs up on a node that has lost its key.
+std::optional<std::string> Links::misfit(NodeId peer, const net::Hosted& theirs) const {
+  const auto reason = progress_->remembers(peer) ? std::nullopt : data_loss_->judge_caller(peer, theirs);
+  if (!reason) return node_->fit().misfit(peer, theirs);
+  stop_for_lost_data(*reason);
+  return "node " + to_hex(node_->id()) + " has lost its data, and stops";
+}
+
+void Links::met(NodeId peer, const net::Hosted& theirs) {
+  const bool reads_node_channel = std::ranges::count(theirs.protocols, node_channel_name) != 0;
+  progress_->met(peer, reads_node_channel);
+  features_->met(peer, theirs, reads_node_channel);
+  node_->fit().met(peer, theirs);
+}
+
+net::About Links::about() const {
+  return {about_.cluster_name_hash, node_->seating() != nullptr, about_.peer_urls};
+}
+
+void Links::send(NodeId to, KeyspaceId group, Bytes frame) {
+  if (overheard_) overheard_(true, to, group, frame);
+  if (progress_) progress_->send(to, group, std::move(frame));
 }
 
 std::uint64_t Links::losses_of(NodeId peer) const {
@@ -56,7 +171,11 @@ void Links::announce(KeyspaceId channel, const Bytes& word) {
 
 void Links::link(const node::Io::Addresses& peers) {
   unchecked_ = true;
-  peers_.set_peers(peers);
+  if (!progress_) return;  // the links have stopped
+  std::set<NodeId> ids;
+  for (const auto& [id, urls] : peers) ids.insert(id);
+  progress_->expect(std::move(ids));
+  finder_->link(peers);
 }
 
 void Links::keep_key(NodeId member, const std::string& key) {
@@ -66,6 +185,17 @@ void Links::keep_key(NodeId member, const std::string& key) {
 }
 
 void Links::received(NodeId from, KeyspaceId keyspace, Bytes frame) {
+  data_loss_->note_frame(keyspace);
+  if (keyspace != node_channel_) return progress_->receive(from, keyspace, std::move(frame));
+  const auto message = codec::decode<NodeMessage>(frame);
+  if (!message) return;  // a later release may know more kinds
+  progress_->receive(from, *message);
+  if (std::holds_alternative<ProgressMark>(*message)) return;
+  finder_->receive(from, *message);
+  features_->receive(from, *message);
+}
+
+void Links::delay(NodeId from, KeyspaceId keyspace, Bytes frame) {
   const auto line = delays_.find(from);
   if (line == delays_.end()) return take(from, keyspace, frame);
   line->second.pass([this, from, keyspace, frame = std::move(frame)] { take(from, keyspace, frame); });
@@ -80,11 +210,14 @@ void Links::take(NodeId from, KeyspaceId keyspace, const Bytes& frame) {
 
 void Links::connection_changed(NodeId peer, bool connected) {
   node_->lanes().gather();
+  progress_->connection_changed(peer, connected);
+  finder_->connection_changed(peer, connected);
   if (connected) {
     up_.insert(peer);
     return;
   }
   up_.erase(peer);
+  features_->disconnected(peer);
   ++losses_[peer];
   const auto line = delays_.find(peer);
   if (line == delays_.end()) return node_->disconnected(peer);

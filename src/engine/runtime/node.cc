@@ -7,6 +7,7 @@
 
 #include "core/codec.h"
 #include "core/id_text.h"
+#include "runtime/features.h"
 #include "runtime/files.h"
 #include "runtime/reactors.h"
 #include "runtime/real_io.h"
@@ -23,12 +24,9 @@ std::expected<Identity, std::string> begin_in(DataDirectory& directory, Identity
                              to_hex(identity.node) + " of cluster " + to_hex(identity.cluster));
     }
     if (kept->removed) {
-      return std::unexpected(
-          "node " + to_hex(kept->node) + " was removed from the cluster for good, and the data directory " +
-          directory.path() +
-          " is of no more use to it. To take part again, add it as a new member (quorate member add, or "
-          "etcdctl's) and start it with an empty data directory and join = true (--initial-cluster-state "
-          "existing)");
+      return std::unexpected("node " + to_hex(kept->node) +
+                             " was removed from the cluster for good, and the data directory " +
+                             directory.path() + " is of no more use to it");
     }
     identity.initial = kept->initial;
     identity.observers = kept->observers;
@@ -93,7 +91,17 @@ std::expected<std::unique_ptr<Node>, std::string> Node::open(boost::asio::io_con
   std::unique_ptr<Node> node(new Node(context, without_io(config, *keys), std::move(io), *std::move(files)));
   node->reactors_ = std::make_unique<Reactors>(*node, *node->real_, config.cores);
   auto step = node->recover();
-  if (step) step = node->real_->serve(*node, node->files_->take_log(), config.listen);
+  if (!step) return std::unexpected(step.error());
+  auto log = node->files_->take_log();
+  Links& links = node->real_->links();
+  step = links.begin_run(*node, config, *node->files_, node->files_->log_disk(), *log);
+  if (!step) return std::unexpected(step.error());
+  links.features().answer_with([its = node.get(), observed = !config.identity.observers.empty()] {
+    auto features = features_of(*its, its->all_keyspaces());
+    if (observed) features.push_back({"observers", {}});
+    return features;
+  });
+  step = node->real_->serve(*node, std::move(log), config.listen);
   if (step) step = node->start();
   if (!step) return std::unexpected(step.error());
   return node;
