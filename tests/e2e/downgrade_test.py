@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """`quorate downgrade`. The rolling downgrade needs an earlier release's binary, so tests/upgrade runs it."""
+import subprocess
 import sys
 import tempfile
 
 from cluster import QUORATE, free_port, run, stop, wait_for
 from dashboard import alone, verb
 from members import Member, Site, Writer, started
+from pool import Pool
 
 
 def a_downgrade_holds_new_features_back() -> None:
@@ -15,7 +17,7 @@ def a_downgrade_holds_new_features_back() -> None:
         assert 'version format' in member.verb('downgrade', 'enable', 'old', fails=True)
         assert 'invalid downgrade target' in member.verb('downgrade', 'enable', '3.40', fails=True)
         assert member.verb('downgrade', 'validate', '3.4.0') == 'Downgrade validate success, cluster version 3.5\n'
-        assert 'invalid downgrade target' in member.verb('downgrade', 'enable', '0.3', fails=True)
+        assert 'invalid downgrade target' in member.verb('downgrade', 'enable', '0.4', fails=True)
         member.verb('downgrade', 'enable', '0.1')
         member.kill()
         started([member])
@@ -32,6 +34,7 @@ def a_downgrade_holds_new_features_back() -> None:
         assert 'users or roles' in member.verb('downgrade', 'validate', '3.4', fails=True)
         member.verb('downgrade', 'validate', '0.2.0')
         member.verb('downgrade', 'enable', '0.2')
+        member.verb('downgrade', 'enable', '0.3')
         member.verb('role', 'add', 'not-held-back')
         [other] = started(site.members('other'), '--protocol=zab')
         assert 'the protocol zab' in other.verb('downgrade', 'validate', '3.4', fails=True)
@@ -42,6 +45,40 @@ def release_0_2_can_not_take_a_keyspace_by_gossip() -> None:
     with tempfile.TemporaryDirectory() as folder, alone(folder, 'etcd', second) as endpoint:
         told = verb(endpoint, 'downgrade', 'validate', '0.2')
         assert told.returncode != 0 and "keyspace 'carts'" in told.stderr, told
+
+
+def every_model_of_every_node_counts() -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        pool = Pool(folder)
+        with open(pool['n3'].data + '.toml', 'a', encoding='utf-8') as file:
+            file.write(f'[[keyspace]]\nname = "carts"\nmodel = "redis"\nlisten = "127.0.0.3:{free_port()}"\n')
+        with pool:
+            for release in ('0.1', '0.2'):
+                wait_for('the refusal', lambda: "the model redis in keyspace 'carts'" in
+                         pool.verb('downgrade', 'validate', release, endpoints=f'127.0.0.1:{pool.port}').stderr)  # noqa: B023
+            port = pool.create('orders', '--protocol', 'zab')
+            pool.create('sessions', '--model', 'redis', '--protocol', 'gossip')
+            wait_for('a split', lambda: pool.verb('shard', 'split', 'm', endpoints=f'127.0.0.1:{port}').returncode == 0)
+            assert all(each in pool.refused('downgrade', 'validate', '0.2') for each in ('a pool', 'shards', 'gossip'))
+            pool.do('downgrade', 'validate', '0.3')
+
+
+def only_root_founds_a_pool_by_a_transaction() -> None:
+    port = free_port()
+    second = f'bcrypt_cost = 4\n[[keyspace]]\nname = "open"\nlisten = "127.0.0.1:{port}"\n'
+    with tempfile.TemporaryDirectory() as folder, Pool(folder, 1, keyspace=second) as pool:
+        def transaction(keyspace: str, at: int, *login: str) -> 'subprocess.CompletedProcess[str]':
+            return subprocess.run([QUORATE, '--endpoints', f'127.0.0.1:{at}', *login, 'txn', '--at', f'{keyspace}=127.0.0.1:{at}'],
+                                  input=f'\n@{keyspace} put k 1\n\n\n', capture_output=True, text=True, timeout=60, check=False)
+
+        for words in ('user add root:pw', 'user grant-role root root', 'role add r', 'role grant-permission r readwrite k',
+                      'user add ann:pw', 'user grant-role ann r', 'auth enable'):
+            pool.do(*words.split())
+        assert 'only root may found' in transaction('default', pool.port, '--user=ann:pw').stderr
+        assert 'only root may found' in transaction('open', port).stderr
+        pool.do('downgrade', 'validate', '0.2', '--user=root:pw')
+        pool.do('node', 'token', '--user=root:pw')
+        assert transaction('default', pool.port, '--user=ann:pw').returncode == 0
 
 
 def replace(member: Member, program: str, writer: Writer) -> None:
@@ -76,4 +113,5 @@ def expect_one_state(members: list[Member]) -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(run([a_downgrade_holds_new_features_back, release_0_2_can_not_take_a_keyspace_by_gossip]))
+    sys.exit(run([a_downgrade_holds_new_features_back, release_0_2_can_not_take_a_keyspace_by_gossip,
+                  every_model_of_every_node_counts, only_root_founds_a_pool_by_a_transaction]))

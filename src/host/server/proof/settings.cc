@@ -19,16 +19,4 @@ std::expected<replica::Verifiable, std::string> verifiable_settings(const Config
                              .outcome = outcomes_of(keyspace.model)};
 }
 
-std::string verifiable_log_in_use(runtime::Node& node) {
-  for (const auto* each : node.keyspaces()) {
-    if (node.keyspace(each->name())->replica().certifier().log().rows() != 0)
-      return "a verifiable log in keyspace '" + each->name() + "'";
-    for (const std::string& used : node.keyspace(each->name())->replica().relies_on()) {
-      if (used == replica::learners_ability || used == replica::resting_ability)
-        return used + " in keyspace '" + each->name() + "'";
-    }
-  }
-  return {};
-}
-
 }  // namespace quorate::server

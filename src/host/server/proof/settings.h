@@ -14,7 +14,4 @@ namespace quorate::server {
 [[nodiscard]] std::expected<replica::Verifiable, std::string> verifiable_settings(const Config& node,
                                                                                   const Keyspace& keyspace);
 
-// In words, for who refuses a downgrade; empty where no keyspace of the node has one.
-[[nodiscard]] std::string verifiable_log_in_use(runtime::Node& node);
-
 }  // namespace quorate::server

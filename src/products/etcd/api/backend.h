@@ -101,11 +101,10 @@ class Backend {
   [[nodiscard]] virtual std::expected<void, std::string> all_able(const std::string& /*ability*/) const {
     return {};
   }
-  // What the node has used that release 0.1 does not know, in words; empty if there is nothing.
-  [[nodiscard]] virtual std::string unknown_to_release_0_1() const { return {}; }
+  // Tells why the release 0.MINOR can not take the cluster's data. The text is empty if it can.
+  virtual void check_downgrade(int /*minor*/, std::move_only_function<void(std::string)> done) { done({}); }
   [[nodiscard]] virtual PoolAdmin* pool() { return nullptr; }   // null: its clients do not run one
   [[nodiscard]] virtual bool managed() const { return false; }  // a pool chooses its members
-  [[nodiscard]] virtual std::string unknown_to_release_0_2() const { return {}; }
   // Further metrics of the node in Prometheus' text form, for /metrics.
   virtual void write_metrics(std::string&) const {}
   // The verifiable log: a command with a receipt, and what is below /log/. False: the request is not

@@ -27,12 +27,24 @@ bool is_version(const std::string& text) {
          !("." + text + ".").contains("..");
 }
 
-Status downgrade_obstacle(Core& core) {
-  const std::string what =
-      core.model().users().untouched() ? core.backend().unknown_to_release_0_1() : "users or roles";
-  if (what.empty()) return {};
-  return {Code::failed_precondition,
-          "quorate: release 0.1 can not take this cluster's data, because it has used " + what};
+// Returns the minor version of the release that the request names, or 0 if it names no earlier one.
+int target_of(const DowngradeRequest& request) {
+  if (names(request, "0.1") || names(request, "3.4")) return 1;
+  if (names(request, "0.2")) return 2;
+  return names(request, "0.3") ? 3 : 0;
+}
+
+// `then` gets the objection to that release, if there is one.
+void check_target(Core& core, const CallPtr& call, int minor, std::function<void(const Status&)> then) {
+  if (minor == 1 && !core.model().users().untouched()) {
+    return then(
+        {Code::failed_precondition,
+         "quorate: release 0.1 can not take this cluster's data, because it has used users or roles"});
+  }
+  core.backend().check_downgrade(minor, [call, then = std::move(then)](const std::string& reason) {
+    if (call->open())
+      then(reason.empty() ? Status() : Status{Code::failed_precondition, "quorate: " + reason});
+  });
 }
 
 Status judge_downgrade(Core& core, const DowngradeRequest& request) {
@@ -41,14 +53,8 @@ Status judge_downgrade(Core& core, const DowngradeRequest& request) {
   if (request.action() == DowngradeRequest::CANCEL)
     return downgrading(core) ? Status() : Status(fault::no_inflight_downgrade);
   if (!is_version(request.version())) return fault::wrong_downgrade_version_format;
-  if (!names(request, "0.2") && !names(request, "0.1") && !names(request, "3.4"))
-    return fault::invalid_downgrade_target;
-  if (downgrading(core)) return fault::downgrade_in_process;
-  if (!names(request, "0.2")) return downgrade_obstacle(core);
-  const std::string what = core.backend().unknown_to_release_0_2();
-  if (what.empty()) return {};
-  return {Code::failed_precondition,
-          "quorate: release 0.2 can not take this cluster's data, because it has used " + what};
+  if (target_of(request) == 0) return fault::invalid_downgrade_target;
+  return downgrading(core) ? Status(fault::downgrade_in_process) : Status();
 }
 
 void confirm_downgrade(Core& core, http::Call& call) {
@@ -70,9 +76,10 @@ void set_target(Core& core, const CallPtr& call, std::string target, std::functi
 void enable_downgrade(Core& core, const CallPtr& call) {
   set_target(core, call, release_0_1_for_etcd, [&core, call] {
     // Another client may have added a user between the check and this command.
-    const Status late = downgrade_obstacle(core);
-    if (late.ok()) return confirm_downgrade(core, *call);
-    set_target(core, call, "", [call, late] { call->finish(late); });
+    check_target(core, call, 1, [&core, call](const Status& late) {
+      if (late.ok()) return confirm_downgrade(core, *call);
+      set_target(core, call, "", [call, late] { call->finish(late); });
+    });
   });
 }
 
@@ -84,11 +91,14 @@ void answer_downgrade(Core& core, CallPtr call, const Message& message) {
   core.linearizable(std::move(call), [&core, request](const CallPtr& ready) {
     if (Status refused = judge_downgrade(core, request); !refused.ok())
       return ready->finish(std::move(refused));
-    if (request.action() == DowngradeRequest::VALIDATE) return confirm_downgrade(core, *ready);
     if (request.action() == DowngradeRequest::CANCEL)
       return set_target(core, ready, "", [&core, ready] { confirm_downgrade(core, *ready); });
-    // Release 0.2 knows every command and format of this one, so nothing is held back.
-    names(request, "0.2") ? confirm_downgrade(core, *ready) : enable_downgrade(core, ready);
+    // Only release 0.1 is held to. A member of 0.2 or 0.3 takes every stored target for that release.
+    const bool holds = request.action() == DowngradeRequest::ENABLE && target_of(request) == 1;
+    check_target(core, ready, target_of(request), [&core, ready, holds](const Status& objection) {
+      if (!objection.ok()) return ready->finish(objection);
+      holds ? enable_downgrade(core, ready) : confirm_downgrade(core, *ready);
+    });
   });
 }
 

@@ -165,22 +165,6 @@ std::vector<api::etcd::Backend::Carried> EtcdKeyspace::keyspaces() const {
   return all;
 }
 
-std::string EtcdKeyspace::unknown_to_release_0_1() const {
-  if (!node_config_.observers.empty()) return "observers";
-  if (node_.seating() != nullptr) return "a pool";
-  for (const auto& configured : node_config_.keyspaces) {
-    auto& keyspace = *node_.keyspace(configured.name);
-    const auto protocol = registry::find(keyspace.generation().protocol);
-    const std::string where = " in keyspace '" + configured.name + "'";
-    if (configured.model != config_.model) return "the model " + configured.model + where;
-    if (keyspace.generation().number != 0) return "a change of protocol" + where;
-    if (protocol && (*protocol)->wrote == nullptr)
-      return "the protocol " + keyspace.generation().protocol + where;
-    if (const auto used = keyspace.replica().relies_on(); !used.empty()) return used.front() + where;
-  }
-  return {};
-}
-
 void EtcdKeyspace::set_protocol(const std::string& keyspace, const std::string& protocol, ProtocolSet done) {
   auto* chosen = keyspace == config_.name ? &keyspace_
                  : keyspace_.seated()     ? nullptr

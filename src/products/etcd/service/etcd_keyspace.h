@@ -14,6 +14,7 @@
 #include "etcd/model/signed_batch.h"
 #include "etcd/service/shard/sharding.h"
 #include "runtime/node.h"
+#include "server/downgrade.h"
 #include "server/far/far_keyspace.h"
 #include "server/listeners.h"
 #include "server/proof/pages.h"
@@ -58,13 +59,8 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
     return node_.known_at(peer_urls, keyspace_);
   }
   [[nodiscard]] std::uint64_t bytes_on_disk() const override { return node_.bytes_on_disk(); }
-  [[nodiscard]] std::string unknown_to_release_0_1() const override;
-  [[nodiscard]] std::string unknown_to_release_0_2() const override {
-    if (node_.seating() != nullptr) return "a pool";
-    if (!node_.stateful().empty())
-      return "the keyspace '" + node_.stateful().begin()->second->config().name +
-             "', which runs no log protocol";
-    return verifiable_log_in_use(node_);
+  void check_downgrade(int minor, std::move_only_function<void(std::string)> done) override {
+    server::check_downgrade(node_, minor, std::move(done));
   }
   [[nodiscard]] Head head() const override {
     // A seat that serves as a learner is a gateway. It has caught up, and is as ready as a voter.
