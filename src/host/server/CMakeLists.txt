@@ -18,6 +18,7 @@ quorate_library(server
   SOURCES
     ${SOURCES}/products/etcd/service/etcd_keyspace.cc identify.cc listeners.cc logless.cc metrics.cc models.cc replicas.cc restore.cc server.cc services.cc
     shutdown.cc
+    downgrade.cc replacement.cc
     far/far_keyspace.cc far/place_text.cc
     pool/admin.cc pool/door.cc pool/joining.cc pool/refounding.cc pool/report.cc pool/setup.cc
     pool/vigil.cc

@@ -14,10 +14,13 @@
 #include "core/beginning.h"
 #include "core/codec.h"
 #include "core/id_text.h"
+#include "net/about.h"
 #include "net/join.h"
+#include "net/seeds.h"
 #include "quorum/quorum.h"
 #include "registry/registry.h"
 #include "runtime/holdings.h"
+#include "runtime/progress.h"
 #include "server/logless.h"
 #include "server/restore.h"
 
@@ -80,6 +83,17 @@ std::vector<Answer> ask_members(const Config& config, NodeId self,
   return answers;
 }
 
+// Returns what the listed members tell of their clusters. Releases before 0.4 tell nothing.
+std::map<ClusterId, net::About> ask_about_clusters(const Config& config,
+                                                   const std::shared_ptr<tls::Context>& dial_tls) {
+  const auto question = [](NodeId, const NodeInfo&) { return net::Hello{.question = net::about_question}; };
+  std::map<ClusterId, net::About> clusters;
+  for (const auto& answer : ask_others(config, dial_tls, question)) {
+    if (const auto about = net::about_in(answer)) clusters.emplace(answer->cluster, *about);
+  }
+  return clusters;
+}
+
 // They have no verb that changes their members.
 bool only_chains(const Config& config) {
   return !config.keyspaces.empty() && std::ranges::all_of(config.keyspaces, stands_alone);
@@ -88,41 +102,56 @@ bool only_chains(const Config& config) {
 // A longer list of first members makes another cluster. If the new nodes are a majority of that list, they
 // would serve beside the old ones. A member tells its cluster to whoever asks about a member, so each is
 // asked about itself. One answer counts also where members may lie, since one may be all that the old cluster
-// has.
+// has. An operator who gives the new cluster another name means to have a new one.
 std::expected<void, std::string> check_no_other_cluster(const Config& config, ClusterId own,
                                                         const std::shared_ptr<tls::Context>& dial_tls) {
   const auto about_itself = [](NodeId id, const NodeInfo& info) {
     return net::Hello{.peer_urls = info.peer_urls, .claims = id};
   };
+  std::optional<std::map<ClusterId, net::About>> clusters;
   for (const auto& view : ask_others(config, dial_tls, about_itself)) {
     if (!view || view->cluster == own || began_differently(view->cluster, own)) continue;
     const auto it = std::ranges::find(view->members, view->you, &net::Known::id);
     const bool has_url = it != view->members.end() && !it->peer_urls.empty();
+    const std::string member = has_url ? it->peer_urls.front() : to_hex(view->you);
+    if (!clusters) clusters = ask_about_clusters(config, dial_tls);
+    const auto about = clusters->find(view->cluster);
+    const bool told = about != clusters->end();
+    if (told && about->second.cluster_name_hash != runtime::keyspace_id(config.cluster).value) {
+      spdlog::warn(
+          "the listed member {} still belongs to cluster {:x}, which has another name. This node begins the "
+          "new cluster \"{}\", without that cluster's data",
+          member, view->cluster.value, config.cluster);
+      continue;
+    }
+    const bool by_flags = config.source == "flags";
     const char* way =
         only_chains(config) ? "start this node with join = true"
-        : config.source == "flags"
+        : by_flags
             ? "run `quorate member add` there, and start this node with --initial-cluster-state existing"
+        : told && about->second.pooled
+            ? "start this node with `quorate serve --join`, since that cluster is a pool"
             : "run `quorate member add` there, and start this node with join = true";
-    return std::unexpected("the listed member " + (has_url ? it->peer_urls.front() : to_hex(view->you)) +
-                           " already belongs to cluster " + to_hex(view->cluster) +
+    const std::string or_rename =
+        by_flags ? ", or choose another --initial-cluster-token" : ", or set another name in `cluster`";
+    return std::unexpected("the listed member " + member + " already belongs to cluster " +
+                           to_hex(view->cluster) +
                            ", which began with other members or another name. This node would found a second "
                            "cluster. To join the first, " +
-                           way + ". To replace it, stop its members first");
+                           way + ". To replace it, stop its members first" + (told ? or_rename : ""));
   }
   return {};
 }
 
 // It would vote a second time, and count for entries that it no longer has.
-std::unexpected<std::string> started_before(const Config& config, NodeId id) {
+std::unexpected<std::string> started_before(const Config& config, NodeId id,
+                                            const std::shared_ptr<tls::Context>& dial_tls) {
+  const bool pooled = std::ranges::any_of(ask_about_clusters(config, dial_tls),
+                                          [](const auto& each) { return each.second.pooled; });
   return std::unexpected(
-      "member " + to_hex(id) +
-      " has already been bootstrapped: it took part before, and what it promised then is not in "
-      "the data directory " +
-      config.data +
-      (only_chains(config)
-           ? ". Bring its data back; or give it a new id, in node.peers of every node too, and join = true"
-           : ". Bring its data back; or remove the member, empty the directory, add it again (etcdctl "
-             "member remove, member add) and start it with --initial-cluster-state existing"));
+      "member " + to_hex(id) + " has already been bootstrapped" + (pooled ? runtime::in_a_pool_note : "") +
+      ": it took part before, and what it promised then is not in the data directory " + config.data +
+      ". Bring its data back. Or remove this member, and let it join as a new one");
 }
 
 class Joining {
@@ -163,7 +192,7 @@ class Joining {
     } else if (!refused_since_) {
       refused_since_ = now;
     } else if (now - *refused_since_ > 3s) {
-      return started_before(config_, *started.begin());
+      return started_before(config_, *started.begin(), dial_tls_);
     }
     return std::nullopt;
   }
@@ -217,7 +246,7 @@ Identified unless_started_before(const Config& config, runtime::Identity identit
   const auto begun = std::chrono::steady_clock::now();
   for (bool told = false;; std::this_thread::sleep_for(300ms)) {
     const Heard heard = ask_about_self(config, identity, dial_tls);
-    if (heard == Heard::took_part) return started_before(config, identity.node);
+    if (heard == Heard::took_part) return started_before(config, identity.node, dial_tls);
     if (heard == Heard::restored && !kept) {
       spdlog::info("other members began from a snapshot: this one gets the state from them");
       return Joining(config, dial_tls).run();
@@ -265,6 +294,17 @@ Identified as_kept(const Config& config, const runtime::Identity& kept) {
 }
 
 }  // namespace
+
+// With etcd's flags every node has a port for peers. One on loopback is for trials, which should start at
+// once.
+std::chrono::milliseconds time_to_listen(const Config& config, const runtime::DataDirectory& directory) {
+  const auto is_local = [](const net::Address& address) { return net::is_loopback(address.host); };
+  const bool sole_founder = !directory.identity() && config.members.size() == 1 && !config.join &&
+                            config.pool.seeds.empty() && !config.zoo_cfg;
+  const bool may_have_grown = config.source == "flags" ? !std::ranges::all_of(config.listen_peers, is_local)
+                                                       : !config.listen_peers.empty();
+  return sole_founder && may_have_grown ? 1200ms : 0ms;
+}
 
 Identified identify(const Config& config, const runtime::DataDirectory& directory,
                     const std::shared_ptr<tls::Context>& dial_tls) {

@@ -2,6 +2,7 @@
 // joins, does.
 #pragma once
 
+#include <chrono>
 #include <expected>
 #include <memory>
 #include <string>
@@ -18,5 +19,10 @@ namespace quorate::server {
 [[nodiscard]] std::expected<runtime::Identity, std::string> identify(
     const Config& config, const runtime::DataDirectory& directory,
     const std::shared_ptr<tls::Context>& dial_tls);
+
+// How long the node listens for calls of other nodes before it serves clients. A cluster's only first member
+// has nobody to ask whether it took part before, but the nodes that it added dial it every second.
+[[nodiscard]] std::chrono::milliseconds time_to_listen(const Config& config,
+                                                       const runtime::DataDirectory& directory);
 
 }  // namespace quorate::server

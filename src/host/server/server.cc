@@ -13,12 +13,14 @@
 #include "process/cores.h"
 #include "process/notify.h"
 #include "process/start_code.h"
+#include "runtime/links.h"
 #include "runtime/node.h"
 #include "server/foreign_data.h"
 #include "server/identify.h"
 #include "server/pool/joining.h"
 #include "server/pool/setup.h"
 #include "server/proof/settings.h"
+#include "server/replacement.h"
 #include "server/replicas.h"
 #include "server/restore.h"
 #include "server/services.h"
@@ -204,16 +206,20 @@ std::expected<Exit, std::string> run_checked(Config& config) {
 
   boost::asio::io_context context(1);
   const bool removed = directory->identity() && directory->identity()->removed;
+  const auto listening = time_to_listen(config, *directory);
   const auto opening = std::chrono::steady_clock::now();
   auto node = runtime::Node::open(context, std::move(*directory), std::move(*of_node));
   const auto opened_in = std::chrono::steady_clock::now() - opening;
   if (!node && removed) {
-    spdlog::critical("{}", node.error());
+    spdlog::critical("{}. {}", node.error(), steps_to_join_again(config));
     return exit_removed;
   }
   if (!node) return std::unexpected(node.error());
   spdlog::info("node {:x} ({}) of cluster {:x}, start {}", (*node)->id().value, config.name,
                (*node)->cluster().value, (*node)->incarnation());
+  (*node)->wiring().use_seeds(config.pool.seeds, config.peer_tls.has_value());
+  if (auto current = (*node)->wiring().await_peers(listening); !current)
+    end_at_once(with_replacement_steps(current.error(), config));
   if (auto sound = check_new_keyspaces(**node, config); !sound) return std::unexpected(sound.error());
   Services services(**node, pool, config, shares, opened_in);
   if (auto serving = services.start([] { notify_service_manager("READY=1"); }); !serving)
@@ -230,7 +236,7 @@ std::expected<Exit, std::string> run_checked(Config& config) {
     if (!error) unmap_start_code();
   });
   auto ended = (*node)->run();
-  if (!ended) end_at_once(ended.error());
+  if (!ended) end_at_once(with_replacement_steps(ended.error(), config));
   if (!(*node)->removed()) return exit_ok;
   if (config.zoo_cfg) return shutdown.signalled() ? exit_ok : exit_removed;
   spdlog::critical("stopped: the cluster has removed this member; its data directory {} may be deleted",
@@ -258,7 +264,7 @@ int run_server(const Config& told) {
     ended = run_checked(config);
   }
   if (!ended) {
-    spdlog::critical("{}", ended.error());
+    spdlog::critical("{}", with_replacement_steps(ended.error(), config));
     return exit_failed;
   }
   if (*ended == exit_ok) spdlog::info("stopped");

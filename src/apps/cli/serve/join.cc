@@ -19,7 +19,8 @@ namespace {
 
 const char* const join_notes =
     R"(The node takes its share of the replicas, and answers for every keyspace at that keyspace's port.
-It needs a token, or a certificate where the nodes use TLS with a CA. Later starts need neither the token nor the seeds.
+It needs a token, or a certificate where the nodes use TLS with a CA. Later starts need no token,
+and ask the seeds only if other nodes are not at their recorded addresses.
 A machine that lost its disk joins with the same name or address, and takes the place of the dead node.
 
 ENVIRONMENT

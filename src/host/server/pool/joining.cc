@@ -12,6 +12,7 @@
 #include "config/reachable.h"
 #include "core/id_text.h"
 #include "joining/marks.h"
+#include "net/seeds.h"
 #include "server/pool/setup.h"
 
 namespace quorate::server {
@@ -43,7 +44,15 @@ std::expected<Joined, std::string> as_before(Config& config, const runtime::Iden
   }
   const auto own = std::ranges::find(seed->nodes, kept.node, &cluster::NodeRow::id);
   if (own != seed->nodes.end() && config.name.empty()) config.name = own->machine.name;
-  fill_in(config, kept.node, own != seed->nodes.end() && is_loopback(own->machine.host));
+  // The node may have moved since it joined, so today's seeds tell whether its cluster is on this machine.
+  bool local = own != seed->nodes.end() && is_loopback(own->machine.host);
+  const auto seeds = net::expand_seeds(config.pool.seeds, config.peer_tls.has_value());
+  if (!seeds && !seeds.error().passing) return std::unexpected("--join: " + seeds.error().words);
+  if (seeds) {
+    local = std::ranges::all_of(
+        *seeds, [](const net::Address& each) { return is_loopback(each.ip.empty() ? each.host : each.ip); });
+  }
+  fill_in(config, kept.node, local);
   config.cluster = kept.token;
   return Joined{kept, *std::move(seed)};
 }
@@ -61,8 +70,7 @@ std::expected<void, std::string> check_pooled_log(const Config& config) {
   const std::string log = config.log_directory.empty() ? config.data + "/log" : config.log_directory;
   if (!joining::has_lost_its_log(config.data, log)) return {};
   return std::unexpected("this node was in a pool, and its log in " + log +
-                         " is gone. Bring it back. Or empty the data "
-                         "directory, and let the machine in as a new node by `quorate serve --join`");
+                         " is gone. Bring it back. Or remove this member, and let it join as a new one");
 }
 
 std::expected<Joined, std::string> join_pool(Config& config, const runtime::DataDirectory& directory,
