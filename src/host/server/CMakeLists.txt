@@ -19,7 +19,7 @@ quorate_library(server_config
 quorate_library(server
   SOURCES
     ${SOURCES}/products/etcd/service/etcd_keyspace.cc identify.cc listeners.cc logless.cc metrics.cc models.cc replicas.cc restore.cc server.cc services.cc
-    restart_gate.cc shutdown.cc
+    downgrade.cc replacement.cc restart_gate.cc shutdown.cc
     check.cc reloader.cc services_settings.cc pool/settings.cc
     ${SOURCES}/products/consul/service/consul_growth.cc ${SOURCES}/products/zookeeper/service/zoo_growth.cc
     ../backup/calls.cc ../backup/downloads.cc ../backup/file.cc ../backup/log.cc ../backup/restorer.cc

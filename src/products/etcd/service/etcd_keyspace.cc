@@ -190,22 +190,6 @@ std::uint64_t EtcdKeyspace::most_state_bytes() const {
   return std::min<std::uint64_t>(node_.free_bytes(), INT64_MAX - bytes) + bytes;
 }
 
-std::string EtcdKeyspace::unknown_to_release_0_1() const {
-  if (!node_config_.observers.empty()) return "observers";
-  if (node_.seating() != nullptr) return "a pool";
-  for (const auto& configured : node_config_.keyspaces) {
-    auto& keyspace = *node_.keyspace(configured.name);
-    const auto protocol = registry::find(keyspace.generation().protocol);
-    const std::string where = " in keyspace '" + configured.name + "'";
-    if (configured.model != config_.model) return "the model " + configured.model + where;
-    if (keyspace.generation().number != 0) return "a change of protocol" + where;
-    if (protocol && (*protocol)->wrote == nullptr)
-      return "the protocol " + keyspace.generation().protocol + where;
-    if (const auto used = keyspace.replica().relies_on(); !used.empty()) return used.front() + where;
-  }
-  return {};
-}
-
 std::string EtcdKeyspace::why_no_change(const std::string& keyspace, const std::string& protocol) {
   if (!models::etcd::downgrade_target(model().published()).empty()) {
     return "quorate: a downgrade is enabled, and release 0.1 could not follow this; "
