@@ -40,7 +40,9 @@ constexpr DataModel all_data_models[] = {
      .sharding = &shard::sharding},
     {.name = "zookeeper",
      .backup = &zookeeper_backup,
-     .make = [](std::uint64_t) -> std::unique_ptr<models::Model> { return models::znode::ZnodeModel::create(); },
+     .make = [](std::uint64_t) -> std::unique_ptr<models::Model> {
+       return models::znode::ZnodeModel::create();
+     },
      .serve = &serve_as<ZookeeperKeyspace>,
      .logins = &zookeeper_logins},
     {.name = "consul",
