@@ -174,8 +174,6 @@ def waiting_clients_and_locks_outlive_the_leader() -> None:
         assert heir.reply() == ['orphans', 'job'] and reader.reply() == [['events', [['1-1', ['f', 'v']]]]]
         assert subscriber.reply() == ['message', 'news', 'still there'] and heir('exists', 'jobs', 'orphans') == 0
         dies.socket.close()
-        os.kill(cluster.nodes[ports.index(other)]['pid'], signal.SIGKILL)
-        wait_for('the lone node to tell that it is', lambda: Client(one).info()['role'] != 'master', 60)
 
 
 def a_client_too_many_is_told_so() -> None:

@@ -6,6 +6,7 @@
 
 #include "core/beginning.h"
 #include "core/id_text.h"
+#include "net/about.h"
 #include "net/login_target.h"
 #include "net/peer.h"
 #include "net/peers.h"
@@ -61,6 +62,10 @@ bool Peers::took_part(NodeId id) const {
 }
 
 Control Peers::invitation(const Hello& hello) const {
+  const auto* source = dynamic_cast<const AboutSource*>(&handler_);
+  if (source != nullptr && hello.question == about_question)
+    return Invite{
+        .cluster = config_.cluster, .you = config_.self, .answer = codec::encode(source->about()).str()};
   if (answer_ && !hello.question.empty()) return Invite{.answer = answer_(hello.question)};
   Invite invite{.cluster = config_.cluster, .you = {}, .members = handler_.members()};
   if (took_part(hello.claims)) {  // wherever it is reached now
@@ -73,13 +78,15 @@ Control Peers::invitation(const Hello& hello) const {
     if (!invite.you.none()) {
       return Refuse{Refusal::not_member,
                     "keyspaces have the nodes " + to_hex(invite.you) + " and " + to_hex(member.id) +
-                        " at these peer URLs; remove the obsolete member (etcdctl member remove)"};
+                        " at these peer URLs; remove the obsolete member (quorate member remove)"};
     }
     invite.you = member.id;
   }
   if (invite.you.none()) {
     return Refuse{Refusal::not_member,
-                  "no member has these peer URLs yet; add it first (etcdctl member add)"};
+                  "no member has these peer URLs yet; add it first (quorate member add; on a chain, "
+                  "node.peers of every node). "
+                  "If a pool chooses the members, start this node with `quorate serve --join` instead"};
   }
   invite.started = took_part(invite.you);
   return invite;
@@ -87,6 +94,7 @@ Control Peers::invitation(const Hello& hello) const {
 
 void Peers::on_hello(Connection& connection, const Hello& hello) {
   if (hello.cluster.none() && hello.from.none() && hello.version == protocol_version) {
+    asker_ = visitor_at(connection, NodeId());
     return dismiss(connection, invitation(hello));
   }
   if (config_.cluster.none()) {
@@ -99,9 +107,13 @@ void Peers::on_hello(Connection& connection, const Hello& hello) {
     return dismiss(connection, *refused);
   }
   if (challenged(connection, hello)) return;
-  if (auto wrong = handler_.wrong_key(hello.from, connection.handshake().key, false)) {
-    warn(connection, "refused", *wrong);
-    dismiss(connection, Refuse{Refusal::key, *std::move(wrong)});
+  auto stranger = wrong_certificate(connection, hello);
+  if (auto wrong =
+          stranger ? std::nullopt : handler_.wrong_key(hello.from, connection.handshake().key, false))
+    stranger = Refuse{Refusal::key, *std::move(wrong)};
+  if (stranger) {
+    warn(connection, "refused", stranger->words);
+    dismiss(connection, *stranger);
     if (const auto known = peers_.find(hello.from); known != peers_.end()) dial_peer(*known->second);
     return;
   }
@@ -153,7 +165,7 @@ void Peers::on_welcome(Connection& connection, Peer& peer, const Welcome& welcom
     wrong = "it is node " + to_hex(welcome.from);
   } else if (auto misfit = handler_.misfit(peer.id, welcome.hosted)) {
     wrong = *std::move(misfit);
-  } else if (auto key = handler_.wrong_key(peer.id, connection.handshake().key, true)) {
+  } else if (auto key = unwelcome(connection, peer.id, true)) {
     wrong = *std::move(key);
   }
   if (!wrong.empty()) return hang_up(connection, wrong);

@@ -150,6 +150,7 @@ void Peers::on_dialled(NodeId id, std::expected<std::unique_ptr<Stream>, std::st
   Peer& peer = peer_at(id);
   peer.dialling = false;
   if (!peer.wanted || peer.out) return;
+  if (!stream) peer.key_at_its_address.clear();
   if (!stream) return retry_later(peer, stream.error());
   peer.out =
       std::make_shared<Connection>(std::move(*stream), owner(), strangers_traffic_, config_.max_queued_bytes);
@@ -176,8 +177,11 @@ void Peers::retry_later(Peer& peer, const std::string& reason) {
     peer.last_reason = reason;
   }
   peer.retry.expires_after(peer.backoff);
-  peer.backoff =
-      std::min(peer.backoff * 2, peer.quiet && !peer.in ? config_.last_quiet_retry : config_.last_retry);
+  // A first member that has lost its disk only learns of its cluster from these calls. So they slow down only
+  // where so many nodes call that one of them soon does.
+  constexpr std::size_t many_callers = 16;
+  const bool slow = peer.quiet && !peer.in && quiet_.size() > many_callers;
+  peer.backoff = std::min(peer.backoff * 2, slow ? config_.last_quiet_retry : config_.last_retry);
   peer.retry.async_wait([this, alive = alive_, id = peer.id](error_code error) {
     if (!error && *alive) dial_peer(peer_at(id));
   });
@@ -245,6 +249,7 @@ void Peers::closed(Connection& connection, const std::string& reason) {
   if (!peer) return;
   const bool dialled = peer->out.get() == &connection;
   const bool unanswered = dialled && !peer->out_ready && !peer->out_tls && reason == hung_up;
+  if (dialled) peer->key_at_its_address = connection.handshake().key;
   forget(dialled ? peer->out : peer->in);
   if (dialled) peer->out_ready = false;
   if (Connection* other = peer->usable()) other->doubt().raised = true;

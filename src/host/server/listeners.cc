@@ -10,6 +10,7 @@
 #include "net/socket_file.h"
 #include "observatory/pages.h"
 #include "server/pool/door.h"
+#include "server/restart_gate.h"
 #include "tls/self_signed.h"
 
 namespace quorate::server {
@@ -26,16 +27,32 @@ Listeners::~Listeners() {
 void Listeners::show(SubjectPtr subject) {
   if (served_.observatory == nullptr) return;
   node::Lane& lane = served_.log != nullptr ? served_.log->lane() : served_.node.lanes().home();
-  dashboard_ =
-      std::make_unique<DashboardPages>(DashboardPages::Place{*served_.observatory, lane, served_.node_config,
-                                                             served_.config, served_.runs_pool},
-                                       std::move(subject));
+  admin_.open(*subject);
+  dashboard_ = std::make_unique<DashboardPages>(
+      DashboardPages::Place{*served_.observatory, lane, served_.node_config, served_.config,
+                            served_.runs_pool, [this] { return admin_.trouble(); }},
+      std::move(subject));
 }
 
-void Listeners::host_dashboard(http::Listener& listener, const net::Address& address) {
-  if (dashboard_ && served_.node_config.dashboard != "off" &&
-      std::ranges::count(served_.config.listen, address) != 0)
-    listener.host(DashboardPages::path, *dashboard_);
+// A port for metrics may lack the TLS of the clients' port, so it gets nothing that takes a login.
+void Listeners::host_guests(http::Listener& listener, const net::Address& address) {
+  const bool for_clients = std::ranges::count(served_.config.listen, address) != 0;
+  if (for_clients || std::ranges::count(served_.config.listen_metrics, address) != 0)
+    listener.host({[this](std::string_view path) { return pages_.claims(path); }, &pages_});
+  if (!for_clients) return;
+  listener.host({[this](std::string_view path) { return admin_.claims(path); }, &admin_});
+  if (dashboard_ && served_.node_config.dashboard != "off")
+    listener.host({&DashboardPages::claims, dashboard_.get()});
+}
+
+std::expected<void, std::string> Listeners::listen_for_metrics() {
+  http::Limits limits;
+  limits.descriptors = served_.descriptors;
+  limits.shutdown_grace = std::chrono::milliseconds(300);
+  for (const auto& address : served_.config.listen_metrics) {
+    if (auto opened = listen(address, pages_, "metrics", limits); !opened) return opened;
+  }
+  return {};
 }
 
 void Listeners::leave_door() {
@@ -86,12 +103,14 @@ std::expected<void, std::string> Listeners::listen(const net::Address& address, 
                                                    const char* whom, const http::Limits& limits,
                                                    http::Speaker speaker) {
   const Keyspace& config = served_.config;
+  if (!gate_) gate_ = make_restart_gate(served_);
   const bool for_clients = served_.door != nullptr && std::ranges::count(config.listen, address) != 0;
   if (for_clients && served_.log != nullptr && served_.log->seated()) {
     auto& listener =
         *all_.emplace_back(std::make_unique<http::Listener>(served_.io, handler, limits, tls_of(address)));
+    listener.guard_with(gate_.get());
     if (speaker) listener.speak(std::move(speaker));
-    host_dashboard(listener, address);
+    host_guests(listener, address);
     served_.door->attach(listener, config);
     return {};
   }
@@ -102,6 +121,7 @@ std::expected<void, std::string> Listeners::listen(const net::Address& address, 
   if (!address.path.empty()) socket_files_.push_back(address.path);
   tls::Context* tls = tls_of(address);
   auto listener = std::make_unique<http::Listener>(served_.io, handler, limits, tls);
+  listener->guard_with(gate_.get());
   const bool both = tls != nullptr && !address.tls;
   if (both) listener->serve_plain_too();
   const bool http = !speaker;
@@ -110,7 +130,7 @@ std::expected<void, std::string> Listeners::listen(const net::Address& address, 
     acceptor->listen(backlog, ignored);
   }
   if (speaker) listener->speak(std::move(speaker));
-  host_dashboard(*listener, address);
+  host_guests(*listener, address);
   listener->listen(std::move(*acceptor));
   const std::string where =
       http ? net::to_url(address) : net::to_string(address) + (address.tls ? " (TLS)" : "");
@@ -142,6 +162,7 @@ void Listeners::await_leader(std::function<void()> ready) {
 
 void Listeners::shutdown(std::function<void()> done) {
   ready_timer_.cancel();
+  admin_.stop();
   *alive_ = false;
   leave_door();
   remove_socket_files();

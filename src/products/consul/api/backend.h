@@ -11,13 +11,10 @@
 #include <string>
 #include <vector>
 
+#include "backup/stream.h"
 #include "consul/model/consul_model.h"
 #include "core/replicated_log.h"
 #include "replica/operations.h"
-
-namespace quorate::storage {
-class BackupWriter;
-}
 
 namespace quorate::api::consul {
 
@@ -36,6 +33,7 @@ struct Settings {
   Duration session_ttl_min = 10s;
   std::uint64_t cluster = 0;                 // with a node's own id it makes the node's ID in the catalog
   std::size_t max_keys_bytes = 256U << 20U;  // of the answer to a recursive read
+  std::string initial_token = {};            // the management token that the servers create at their start
 
   // Nothing where ACLs are off.
   [[nodiscard]] std::optional<model::Caller> caller(std::string_view token) const {
@@ -85,7 +83,7 @@ class Backend {
   // The state is no older than any that this node has shown before its start.
   [[nodiscard]] virtual bool caught_up() const = 0;
   [[nodiscard]] virtual std::expected<void, std::string> accepts(const model::Definition& definition) = 0;
-  [[nodiscard]] virtual std::unique_ptr<storage::BackupWriter> begin_backup() = 0;
+  [[nodiscard]] virtual backup::StreamPtr backup_file(bool without_quorum) = 0;
   virtual void write_metrics(std::string& out) const = 0;
 };
 

@@ -8,12 +8,11 @@
 #include <boost/container/static_vector.hpp>
 #include <fmt/format.h>
 
+#include "backup/sender.h"
 #include "consul/api/json_out.h"
 #include "consul/api/text.h"
 #include "consul/api/views.h"
 #include "http/grpc.h"
-#include "storage/backup.h"
-#include "storage/seal.h"
 
 namespace quorate::api::consul {
 namespace {
@@ -21,7 +20,6 @@ namespace {
 constexpr Duration usual_wait = 5min;
 constexpr Duration longest_wait = 10min;
 constexpr std::size_t most_backups = 4;
-constexpr std::size_t backup_piece_bytes = 128U << 10U;  // other clients wait while a piece is made
 
 Reply failure_reply(replica::Failure failure) {
   using replica::Failure;
@@ -95,6 +93,7 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
   }
 
   void deliver(const Reply& reply) { send(reply); }
+  [[nodiscard]] bool allows_stale() const { return stale_; }
 
   // A wait is over. A node that has lost the others must not say that nothing has changed.
   void deadline() override {
@@ -106,7 +105,7 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
   }
 
   void writable() override {
-    if (backup_) send_backup();
+    if (backup_) backup_->resume();
   }
 
   void closed() override {
@@ -117,11 +116,6 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
   }
 
  private:
-  struct Copy {
-    std::unique_ptr<storage::BackupWriter> writer;
-    storage::Sha256 checksum{};
-  };
-
   Backend& backend() { return port_.agent_.backend; }
 
   void wake(const Reply& reply) override {
@@ -165,17 +159,34 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
 
   void carry_out(const Reply& reply) { send(reply); }
 
+  // A write that will be refused stays out of the log. But this replica may not have heard of a new token or
+  // policy yet, so only a current state may refuse.
   void carry_out(Write write) {
-    backend().propose(model::encode({std::move(write.operation), request_.caller}),
-                      [self = boost::intrusive_ptr(this),
-                       answer = std::move(write.answer)](replica::Outcome<Bytes> outcome) {
+    answer_write_ = std::move(write.answer);
+    model::Command command{std::move(write.operation), request_.caller};
+    if (!backend().model().foreseen_refusal(command)) return propose(command);
+    backend().read(replicated_log::ReadMode::quorum,
+                   [self = boost::intrusive_ptr(this),
+                    command = std::move(command)](const replica::Outcome<Index>& current) {
+                     if (self->exchange_ == nullptr) return;
+                     if (!current) return self->send(failure_reply(current.error()));
+                     const auto refusal = self->backend().model().foreseen_refusal(command);
+                     refusal ? self->written(*refusal) : self->propose(command);
+                   });
+  }
+
+  void propose(const model::Command& command) {
+    backend().propose(model::encode(command),
+                      [self = boost::intrusive_ptr(this)](replica::Outcome<Bytes> outcome) {
                         if (self->exchange_ == nullptr) return;
-                        if (!outcome) return self->send(failure_reply(outcome.error()));
-                        const model::Result result = model::decode_result(*outcome);
-                        if (result.fault != model::Fault::none)
-                          return self->send({status_of(result.fault), Bytes::copy(result.why)});
-                        self->guarded([&] { self->send(answer(result)); });
+                        outcome ? self->written(model::decode_result(*outcome))
+                                : self->send(failure_reply(outcome.error()));
                       });
+  }
+
+  void written(const model::Result& result) {
+    if (result.fault != model::Fault::none) return send({status_of(result.fault), Bytes::copy(result.why)});
+    guarded([&] { send(answer_write_(result)); });
   }
 
   void carry_out(Read read) {
@@ -258,25 +269,9 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
       require(may && may->writes(model::Resource::acl));  // it holds every token
       if (port_.backups_ == most_backups) fail(429, "Too many snapshots are being taken at this node");
       ++port_.backups_;
-      backup_ = std::make_unique<Copy>(backend().begin_backup());
-      const http::Field type{"content-type", "application/octet-stream", true};
-      exchange_->expect_reader();
-      exchange_->respond(200, {&type, 1});
-      send_backup();
+      backup_ = std::make_unique<backup::Sender>(backend().backup_file(stale_), backup::sink_of(exchange_));
+      backup_->resume();
     });
-  }
-
-  void send_backup() {
-    while (!exchange_->finished() && exchange_->has_room()) {
-      std::string piece;
-      backup_->writer->fill(piece, backup_piece_bytes);
-      if (backup_->writer->flaw()) return exchange_->abort();
-      backup_->checksum.add(piece);
-      const bool last = backup_->writer->done();
-      if (last) piece += backup_->checksum.sum();
-      exchange_->write(http::Piece(Bytes::adopt(std::move(piece))));
-      if (last) return exchange_->finish();
-    }
   }
 
   void send(const Reply& reply) {
@@ -322,13 +317,14 @@ class Port::Call final : public http::Receiver, private Views::Waiter {
   const Agent* agent_ = nullptr;  // that the client has asked
   std::string body_;
   Request request_;
+  std::function<Reply(const model::Result&)> answer_write_;
   std::optional<Read> read_;
   bool stale_ = false;
   std::uint64_t after_index_ = 0;  // the read waits for a larger one
   std::string after_hash_;
   std::string awaited_;  // the key of an answer that is made in steps
   Duration wait_{};
-  std::unique_ptr<Copy> backup_;
+  std::unique_ptr<backup::Sender> backup_;
   std::unique_ptr<ServerChange> change_;
 };
 
@@ -384,6 +380,14 @@ void Port::answer_woken_soon() {
     }
     if (!woken_.empty()) answer_woken_soon();
   });
+}
+
+void Port::end_waiting_reads() {
+  const std::size_t first = woken_.size();
+  views_->wake_all();
+  for (std::size_t at = first; at < woken_.size(); ++at) {
+    if (!woken_[at].first->allows_stale()) woken_[at].second = failure_reply(replica::Failure::no_leader);
+  }
 }
 
 void Port::stop() {

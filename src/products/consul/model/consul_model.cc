@@ -30,6 +30,7 @@ ConsulModel::~ConsulModel() = default;
 
 const Catalog& ConsulModel::catalog() const { return store_->catalog; }
 const Directory& ConsulModel::directory() const { return store_->directory; }
+std::uint64_t ConsulModel::bytes() const { return store_->bytes(); }
 std::optional<Entry> ConsulModel::entry(std::string_view key) const { return store_->entry(key); }
 std::uint64_t ConsulModel::index(const Topic& topic) const { return store_->index(topic); }
 
@@ -43,6 +44,10 @@ bool ConsulModel::step(Walk& walk, std::size_t bytes, const std::function<void(E
 
 std::shared_ptr<const Authorizer> ConsulModel::authorizer(const std::optional<Caller>& caller) const {
   return caller ? store_->authorizer(*caller) : Authorizer::everything();
+}
+
+std::optional<Result> ConsulModel::foreseen_refusal(const Command& command) const {
+  return Writer(*store_, std::nullopt).foresee(command);
 }
 
 void ConsulModel::open(storage::Engine& state) {

@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 
 #include "ethereum/ledger/dismissals.h"
+#include "ethereum/ledger/merge.h"
+#include "ethereum/ledger/signing_guard.h"
 #include "node/node.h"
 
 namespace quorate::ledger {
@@ -17,6 +19,9 @@ constexpr std::size_t signatures_a_turn = 32;
 constexpr std::size_t most_heard_bytes = 8U << 20U;
 constexpr std::size_t room_of_one_heard = 256;  // beside its bytes
 constexpr std::uint64_t hashes_a_job = 20'000;  // without a bound on the rate
+
+// Holds the address for which the protocol's records are complete, or `waiting` while they are for none.
+constexpr const char* signer_key = "ledger/signer";
 
 }  // namespace
 
@@ -47,9 +52,41 @@ class Participant::Host final : public Hosting {
   void outrun(NodeId by) override { its_.sources_.insert(by); }
   void warn(const std::string& words) override { its_.say(false, words); }
   void alarm(const std::string& words) override { its_.sound_alarm(words); }
+  bool may_sign() const override { return !guard_; }
+
+  void guard_key() {
+    const Setup& setup = its_.setup_;
+    if (!setup.guards_key || !setup.key) return;
+    const auto& records = its_.records();
+    const auto signer = records.find(signer_key);
+    // Release 0.3 wrote only the protocol's records, whose keys have no slash.
+    const bool has_records =
+        signer != records.end()
+            ? signer->second.view() == setup.key->address().view()
+            : std::ranges::any_of(records, [](const auto& each) { return !each.first.contains('/'); });
+    if (has_records) return;
+    its_.record(signer_key, Bytes::literal("waiting"));
+    const replicated_log::Settings& own = its_.config().settings;
+    guard_.emplace(SigningGuard::Terms{time(its_.node().io().env().now), setup.charter.terms.block_ms,
+                                       its_.members_.size(), own.initial.find(own.self) != nullptr});
+    inform(
+        "this data directory does not know what the validator's key has signed before. It signs once it "
+        "follows the chain of a majority of the nodes");
+  }
+  void tend_guard(Instant now) {
+    if (!guard_ || !guard_->allows(*its_.follower_, now)) return;
+    guard_.reset();
+    its_.record(signer_key, Bytes::copy(its_.setup_.key->address().view()));
+    inform("the validator signs from here on");
+  }
 
  private:
+  void inform(const std::string& words) {
+    its_.node().tap().say(node::Tap::Level::info, "keyspace " + its_.config().name + ": " + words);
+  }
+
   Participant& its_;
+  std::optional<SigningGuard> guard_;
   mutable Instant silent_until_;  // about other dismissals
 };
 
@@ -79,6 +116,7 @@ void Participant::say(bool grave, const std::string& words) const {
 void Participant::start() {
   node().membership_changed(id(), setup_.members);
   if (forgot()) mended();  // the records hold all that it has promised, and the rest comes again
+  host_->guard_key();
   alarm_ = own_row(state(), key::alarm);
   if (!alarm_.empty()) say(true, obstacle());
   node().io().set_timer(id(), chores_timer,
@@ -108,13 +146,14 @@ chain::Settings Participant::settings() const {
                                             {"hashes", setup_.miner ? hashes : 0},
                                             {"restless", setup_.hash_rate == 0 ? 1 : 0}})
     made.options[name] = std::to_string(value);
+  if (records().contains(alone_record)) made.options["alone"] = "1";
   return made;
 }
 
 // From the last block that was executed. The later ones are rows, since there may be many.
 void Participant::begin_to_follow() {
   if (auto opened = executor_.open(); !opened)
-    return node().halt("keyspace '" + config().name + "': " + opened.error());
+    return fail("keyspace '" + config().name + "': " + opened.error());
   Recovered recovered{records(), {}, {}};
   auto cursor = state().cursor(own_table);
   for (cursor->seek(chain::block_prefix); cursor->valid() && cursor->key().starts_with(chain::block_prefix);
@@ -135,10 +174,11 @@ template <class Call>
 void Participant::drive(Call call) {
   if (!follows()) return;
   Env env = node().io().env();
+  host_->tend_guard(env.now);
   call(env);
   if (const auto broken = follower_->check_invariants()) {
     close();
-    return node().halt("keyspace '" + config().name + "': " + *broken);
+    return fail("keyspace '" + config().name + "': " + *broken);
   }
   for (Effect& effect : out_.take()) {
     if (!gate_.holds(effect)) carry_out(effect);
@@ -196,6 +236,7 @@ void Participant::timer(TimerId id) {
 
 void Participant::receive(NodeId from, const Bytes& frame) {
   if (!follows() || frame.size() > most_frame_bytes || !std::ranges::binary_search(members_, from)) return;
+  if (records().contains(alone_record)) record(alone_record, {});
   if (auto own = message_in(frame)) return hear(from, *std::move(own));
   auto message = codec::decode<chain::Follower::Message>(frame);
   if (!message) return;

@@ -2,10 +2,12 @@
 
 #include <spdlog/spdlog.h>
 
-#include "etcd/api/metrics.h"
+#include "admin/prometheus.h"
 #include "ethereum/ledger/participant.h"
 #include "ethereum/ledger/stakes.h"
+#include "ethereum/service/ethereum_backup.h"
 #include "ethereum/service/front.h"
+#include "server/space_watch.h"
 
 namespace quorate::server {
 namespace {
@@ -17,13 +19,15 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
   ChainKeyspace(const Premises& premises, ledger::Participant& participant)
       : premises_(premises),
         participant_(participant),
-        front_(premises, {.backend = *this,
-                          .trouble = [this] { return obstacle(); },
-                          .metrics = [this](std::string& out) { write_metrics(out); }}) {}
+        front_(premises,
+               {.backend = *this,
+                .obstacle = [this] { return obstacle().empty() ? why_finality_stands() : obstacle(); },
+                .metrics = [this](std::string& out) { write_metrics(out); },
+                .news = [this] { note_final_block(); }}) {}
 
   std::expected<void, std::string> listen() override {
-    front_.listeners().show(
-        ledger_subject(books(), [this](dashboard::Replica& replica) { describe_chain(replica); }));
+    front_.listeners().show(ledger_subject(premises_.config, books(),
+                                           [this](dashboard::Replica& replica) { describe_chain(replica); }));
     return front_.listen();
   }
   // Whether it has the latest block it may never know. /health tells while it is behind.
@@ -32,6 +36,9 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
     ready();
   }
   void shutdown(std::function<void()> done) override { front_.shutdown(std::move(done)); }
+  backup::StreamPtr begin_backup(backup::Label label) override {
+    return backup_of_chain(premises_.io, participant_, std::move(label));
+  }
 
  private:
   const models::ethereum::Books& books() const override { return participant_.books(); }
@@ -39,9 +46,31 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
   std::string obstacle() const override { return participant_.obstacle(); }
   std::uint64_t next_timestamp() const override { return books().head()->header.timestamp; }
   void submit(const Bytes& raw, rpc::Reply reply) override {
-    reply(rpc::answer_to(participant_.submit(raw), books()));
+    const std::string why = why_no_room(premises_, [this] { return participant_.state().bytes_in_use(); });
+    reply(why.empty() ? rpc::answer_to(participant_.submit(raw), books())
+                      : rpc::failure(rpc::Error::refused, why));
   }
   void read(replica::ReadDone done) override { done(Index()); }
+
+  void note_final_block() {
+    if (std::exchange(final_block_, participant_.books().settled()) != final_block_)
+      final_since_ = std::chrono::steady_clock::now();
+  }
+
+  // Such a node still answers reads, but no payment that it takes becomes final. Finality also pauses by
+  // chance, so a node that hears enough of the others gets much more time.
+  [[nodiscard]] std::string why_finality_stands() {
+    note_final_block();
+    const ledger::Participant::Standing now = participant_.standing();
+    const auto& terms = participant_.charter().terms;
+    const bool outvoted =
+        participant_.charter().power() != ledger::Power::work && 3 * now.heard <= 2 * now.members;
+    const std::uint64_t blocks = (outvoted ? 10 : 60) + 3 * terms.depth + (outvoted ? 0 : 4 * terms.seats);
+    const auto still = static_cast<std::uint64_t>((std::chrono::steady_clock::now() - final_since_) / 1ms);
+    if (still < std::max<std::uint64_t>(10'000, blocks * terms.block_ms)) return {};
+    return fmt::format("no block has become final for {} s; this node hears {} of the chain's {} nodes",
+                       still / 1000, now.heard, now.members);
+  }
 
   std::string syncing() const override {
     if (!participant_.catching_up()) return {};
@@ -82,6 +111,8 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
     if (participant_.charter().power() != ledger::Power::work)
       replica.quorum = static_cast<std::uint32_t>(2 * replica.seats.size() / 3 + 1);
     replica.byzantine = true;
+    replica.bytes = participant_.state().bytes_in_use();
+    replica.quota = premises_.config.quota;
     replica.committed = replica.applied = participant_.books().settled();
     replica.rejoining = now.catching_up;
     if (now.alarm) replica.alarms.emplace_back("REORGANISED");
@@ -106,13 +137,13 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
     reply(rpc::failure(rpc::Error::refused,
                        "the nodes of a chain are those of node.peers in each node's file"));
   }
-  std::string why_no_backup() const override {
-    return "a chain has no snapshots. For a backup, stop one node and copy its data directory";
+  backup::StreamPtr backup_file() override {
+    return begin_backup(backup::label_for(premises_.node, premises_.config, false));
   }
 
   void write_metrics(std::string& out) const {
     const auto put = [&out](const char* name, const char* type, const char* help, std::uint64_t value) {
-      api::etcd::write_metric(out, name, type, help, static_cast<double>(value));
+      admin::write_metric(out, name, type, help, static_cast<double>(value));
     };
     const ledger::Participant::Standing now = participant_.standing();
     put("quorate_ledger_chain_height", "gauge", "The last block of the chain, final or not.", now.height);
@@ -126,6 +157,8 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
 
   const Premises premises_;
   ledger::Participant& participant_;
+  std::uint64_t final_block_ = 0;
+  std::chrono::steady_clock::time_point final_since_ = std::chrono::steady_clock::now();
   LedgerFront front_;
 };
 

@@ -199,6 +199,8 @@ void Conversation::dispatch() {
                   spec->flags);
   }
   if (!transaction_ && spec->name == "unwatch") watching_ = {};
+  if (!transaction_ && spec->name == "ping" && port_.cut_off())
+    return reply_.error(error_for(replica::Failure::no_leader));
   if (!transaction_ && spec->handler.stateless != nullptr) return spec->handler.stateless(words, reply_);
   const bool waits = spec->has(flag::blocks) && !models::redis::awaited_keys(spec->name, words).empty();
   accept(reader_.packed(), waits ? spec->flags : spec->flags & ~flag::blocks);
@@ -215,8 +217,7 @@ bool Conversation::refuses_added(const Signature& command) {
   if (port_.settings.merges) {
     refuse(
         fmt::format("ERR '{}' is not available under gossip, which has only strings, counters, hashes and "
-                    "sets. Use a keyspace "
-                    "with protocol raft for it",
+                    "sets. Use a keyspace with protocol raft for it",
                     command.name));
     return true;
   }

@@ -20,7 +20,6 @@
 #include "redis/api/request_reader.h"
 #include "redis/model/blocking.h"
 #include "redis/model/table.h"
-#include "storage/seal.h"
 
 namespace quorate::api::redis {
 
@@ -95,10 +94,6 @@ class Conversation final : public http::Session {
     http::Clock::time_point overtake_at = never;
     http::Clock::time_point renew_at = never;
     boost::asio::steady_timer timer;
-  };
-  struct Saving {
-    std::unique_ptr<Backup> writer;
-    storage::Sha256 checksum = {};
   };
 
   // conversation.cc
@@ -217,7 +212,8 @@ class Conversation final : public http::Session {
   std::unique_ptr<Blocking> blocking_;  // the first of the queue
   std::array<std::set<std::string>, 3> subscriptions_;
   std::size_t subscription_bytes_ = 0;
-  std::unique_ptr<Saving> backup_;
+  backup::StreamPtr backup_;
+  bool backup_sent_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -32,10 +32,8 @@ std::string standing_text(const Standing& standing, const models::redis::State& 
       state.revision, figures);
 }
 
-// Every node that knows a leader takes writes, and so calls itself a master. Any other one looks like a
-// replica that has lost its master, which makes load balancers and clients leave it.
-bool takes_writes(const Port& port) { return port.settings.merges || port.backend.standing().leader != 0; }
-
+// Every node takes writes, so each calls itself a master. One that is cut off looks like a replica that has
+// lost its master, which is what the checks of balancers and clients know.
 Named info_sections(const Port& port, const http::Limits& limits) {
   const models::redis::State& state = port.backend.state();
   const auto uptime = (http::Clock::now() - port.begun) / 1s;
@@ -57,8 +55,8 @@ Named info_sections(const Port& port, const http::Limits& limits) {
                             port.counts.connections, port.counts.commands, port.traffic.received,
                             port.traffic.sent, port.audience->topics(Subscription::channel).size(),
                             port.audience->topics(Subscription::pattern).size())},
-      {"Replication", takes_writes(port) ? "role:master\r\nconnected_slaves:0\r\n"
-                                         : "role:slave\r\nmaster_link_status:down\r\nconnected_slaves:0\r\n"},
+      {"Replication", !port.cut_off() ? "role:master\r\nconnected_slaves:0\r\n"
+                                      : "role:slave\r\nmaster_link_status:down\r\nconnected_slaves:0\r\n"},
       {"Cluster", "cluster_enabled:0\r\n"},
       {"Quorate", standing_text(port.backend.standing(), state)},
       {"Keyspace", databases_text(state)}};
@@ -106,7 +104,7 @@ void Conversation::set_config(Words words) {
 }
 
 void Conversation::role(Words /*words*/) {
-  const bool master = takes_writes(port_);
+  const bool master = !port_.cut_off();
   reply_.array(master ? 3 : 5);
   reply_.bulk(master ? "master" : "slave");
   if (master) return reply_.count(port_.backend.standing().applied), reply_.array(0);

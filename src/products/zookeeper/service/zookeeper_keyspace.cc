@@ -5,8 +5,9 @@
 
 #include <spdlog/spdlog.h>
 
-#include "server/metrics.h"
-
+#include "server/space_watch.h"
+#include "zookeeper/service/zoo_growth.h"
+#include "zookeeper/service/zookeeper_logins.h"
 namespace quorate::server {
 namespace {
 
@@ -37,7 +38,7 @@ api::zookeeper::Settings settings_of(const Served& served) {
   settings.skip_acl = config.skip_acl;
   settings.enforce_quota = config.enforce_quota;
   settings.sasl = config.sasl;
-  settings.required_schemes = config.required_schemes;
+  settings.required_schemes = required_proofs(config);
   settings.read_only_sessions = config.read_only_sessions;
   if (config.read_only_mode) settings.words.insert("isro");  // by which clients look for a better server
   for (const auto& address : served.config.listen)
@@ -69,10 +70,22 @@ ZookeeperKeyspace::ZookeeperKeyspace(const Served& served)
       prometheus_(port_, page_rules(served), api::zookeeper::AdminPages::Serves::metrics),
       listeners_(served) {
   pages_.backlog->limit = served.answer_bytes;
+  admin::Hooks& hooks = listeners_.admin().hooks;
+  hooks.metrics = [this](std::string& out) { write_request_times(out, port_.counts); };
+  hooks.refusals.no_right.message =
+      "this takes the super user: set a superDigest, and use --user super:PASSWORD";
+  // The leader would undo any other change, since it makes the members follow the list of servers.
+  hooks.refuses_members = [this]() -> std::string {
+    if (served_.config.zookeeper.reconfig)
+      return "/zookeeper/config lists the servers of this keyspace: change them with ZooKeeper's reconfig";
+    return served_.node_config.zoo_cfg
+               ? "the server lines of zoo.cfg list the servers of this keyspace: change "
+                 "them in each file, and restart the servers one by one"
+               : "";
+  };
 }
 
 ZookeeperKeyspace::~ZookeeperKeyspace() {
-  served_.keyspace.on_leader_changed(nullptr);
   if (audit_) model().on_ephemerals_ended = nullptr;
 }
 
@@ -111,39 +124,53 @@ void ZookeeperKeyspace::start(std::function<void()> ready) {
   const auto look = [this] {
     note_leader(served_, port_);
     stopwatch_.leader_changed();
-    if (!served_.keyspace.leader().none()) {
-      leaderless_since_.reset();
-    } else if (!leaderless_since_) {
-      leaderless_since_ = std::chrono::steady_clock::now();
-    }
   };
   look();
-  served_.keyspace.on_leader_changed([this, look] {
-    ++leader_changes_;
+  listeners_.admin().hooks.leader_changed = [this, look] {
     look();
     ensemble_.look_soon();
-  });
+  };
   ensemble_.start();
   listeners_.await_leader(std::move(ready));
 }
 
 void ZookeeperKeyspace::shutdown(std::function<void()> done) {
   if (audit_) audit_->stopping();
-  listeners_.shutdown(std::move(done));
+  listeners_.shutdown([this, done = std::move(done)] {
+    ensemble_.stop();
+    done();
+  });
+}
+
+// The statistics look at every connection, so they are taken once for each state and not for each request.
+std::uint64_t ZookeeperKeyspace::data_bytes() {
+  if (counted_.zxid != model().zxid()) counted_ = model().statistics();
+  return counted_.data_bytes;
+}
+
+// The refusal has no zxid. The present one could be lower than that of an answer in front of it.
+void ZookeeperKeyspace::propose(Bytes command, replica::Done done, std::uint64_t stream) {
+  if (audit_) done = audit_->recording(command, std::move(done));
+  const auto used = [this] { return data_bytes(); };
+  if (!why_no_room(served_, used).empty() && znode_command_adds_data(command, served_.keyspace.engine()))
+    return done(models::znode::make_answer(0, models::znode::Error::quota_exceeded));
+  served_.keyspace.propose(std::move(command), std::move(done), stream);
 }
 
 // ZooKeeper waits as long, so that an election changes no mode. A server that has not replayed or mended
 // its log would serve a tree that is older than what it has served before.
 bool ZookeeperKeyspace::read_only() const {
   const Zookeeper& config = served_.config.zookeeper;
-  return config.read_only_mode && leaderless_since_ &&
-         std::chrono::steady_clock::now() - *leaderless_since_ > std::max<Duration>(2s, config.tick) &&
+  const auto since = listeners_.admin().leader().leaderless_since();
+  return config.read_only_mode && since &&
+         std::chrono::steady_clock::now() - *since > std::max<Duration>(2s, config.tick) &&
          served_.keyspace.replayed() && !served_.keyspace.status().rejoining;
 }
 
 Standing ZookeeperKeyspace::standing() const {
   const auto& keyspace = served_.keyspace;
   if (keyspace.leader().none()) return {.role = read_only() ? Role::read_only : Role::looking};
+  if (!keyspace.replayed()) return {.role = Role::looking};
   const auto members = keyspace.status().membership;
   Standing standing{.voters = static_cast<std::size_t>(std::ranges::count_if(
                         members.members, [&](const Member& m) { return members.votes(m.id); }))};
@@ -161,9 +188,6 @@ Standing ZookeeperKeyspace::standing() const {
   return standing;
 }
 
-void ZookeeperKeyspace::write_metrics(std::string& out) const {
-  write_request_times(out, port_.counts);
-  write_member_metrics(out, served_, leader_changes_);
-}
+void ZookeeperKeyspace::write_metrics(std::string& out) const { listeners_.pages().write_metrics(out); }
 
 }  // namespace quorate::server
