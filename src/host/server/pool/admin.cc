@@ -167,8 +167,8 @@ Admin::Asked Admin::create(const quoratepb::PoolCreate& asked,
 }
 
 Admin::Asked Admin::creation(const quoratepb::PoolCreate& asked,
-                             quoratepb::PoolChangeResponse& /*response*/) const {
-  return create(asked);
+                             quoratepb::PoolChangeResponse& response) const {
+  return create(asked, response);
 }
 
 Admin::Asked Admin::amend(const quoratepb::PoolAmend& asked) const {
