@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -28,6 +29,8 @@ struct Amend {
   std::string protocol{};  // empty: as it is
   std::optional<bool> gateways{};
   std::optional<std::uint64_t> bytes{};
+  // Edits of Spec::changes. A key without a value is erased. Every node must have `live_settings_ability`.
+  std::map<std::string, std::optional<std::string>> changes{};
 };
 struct SetDuty {
   NodeId node{};
@@ -36,6 +39,16 @@ struct SetDuty {
 struct SetToken {
   std::string token{};
   bool renew = false;  // else one that is there stays
+};
+
+// What a new node must show, from the least to the most (policy.h).
+enum class Admits : std::uint8_t { certificate, token, nobody };
+struct SetPolicy {  // since release 0.4
+  std::optional<Admits> admits{};
+  std::vector<std::string> allow{};  // as Policy::names has them
+  std::vector<std::string> disallow{};
+  std::vector<std::string> revoke{};  // as Policy::revoked has them
+  std::vector<std::string> unrevoke{};
 };
 
 // Of nodes.
@@ -77,8 +90,8 @@ struct Fail {  // this replica has stopped
   NodeId seat{};
 };
 
-using Change =
-    std::variant<Create, Drop, Amend, SetDuty, SetToken, Found, Admit, Describe, Adopt, Move, Report, Fail>;
+using Change = std::variant<Create, Drop, Amend, SetDuty, SetToken, Found, Admit, Describe, Adopt, Move,
+                            Report, Fail, SetPolicy>;
 
 struct Command {
   std::uint64_t request = 0;  // a repetition with the same one gets the first answer; 0: it may run again
@@ -91,9 +104,10 @@ struct Answer {
 
 BOOST_DESCRIBE_STRUCT(Create, (), (spec, avoid, bytes))
 BOOST_DESCRIBE_STRUCT(Drop, (), (serial))
-BOOST_DESCRIBE_STRUCT(Amend, (), (serial, replicas, pinned, protocol, gateways, bytes))
+BOOST_DESCRIBE_STRUCT(Amend, (), (serial, replicas, pinned, protocol, gateways, bytes, changes))
 BOOST_DESCRIBE_STRUCT(SetDuty, (), (node, duty))
 BOOST_DESCRIBE_STRUCT(SetToken, (), (token, renew))
+BOOST_DESCRIBE_STRUCT(SetPolicy, (), (admits, allow, disallow, revoke, unrevoke))
 BOOST_DESCRIBE_STRUCT(Found, (), (charter))
 BOOST_DESCRIBE_STRUCT(Admit, (), (node, machine, dead))
 BOOST_DESCRIBE_STRUCT(Describe, (), (node, machine))

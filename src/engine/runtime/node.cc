@@ -7,7 +7,9 @@
 
 #include "core/codec.h"
 #include "core/id_text.h"
+#include "runtime/features.h"
 #include "runtime/files.h"
+#include "runtime/last_stop.h"
 #include "runtime/reactors.h"
 #include "runtime/real_io.h"
 
@@ -23,12 +25,9 @@ std::expected<Identity, std::string> begin_in(DataDirectory& directory, Identity
                              to_hex(identity.node) + " of cluster " + to_hex(identity.cluster));
     }
     if (kept->removed) {
-      return std::unexpected(
-          "node " + to_hex(kept->node) + " was removed from the cluster for good, and the data directory " +
-          directory.path() +
-          " is of no more use to it. To take part again, add it as a new member (quorate member add, or "
-          "etcdctl's) and start it with an empty data directory and join = true (--initial-cluster-state "
-          "existing)");
+      return std::unexpected("node " + to_hex(kept->node) +
+                             " was removed from the cluster for good, and the data directory " +
+                             directory.path() + " is of no more use to it");
     }
     identity.initial = kept->initial;
     identity.observers = kept->observers;
@@ -87,13 +86,27 @@ std::expected<std::unique_ptr<Node>, std::string> Node::open(boost::asio::io_con
   config.identity = std::move(*identity);
   const auto keys = Keys::open(directory.path(), config.identity.node);
   if (!keys) return std::unexpected(keys.error());
+  auto last_stop = runtime::applied_at_last_stop(directory.path(), config.identity.cluster,
+                                                 config.identity.incarnation - 1);
   auto files = Files::open(std::move(directory), config);
   if (!files) return std::unexpected(files.error());
   auto io = std::make_unique<RealIo>(context, config, *keys, (*files)->log_disk());
-  std::unique_ptr<Node> node(new Node(context, without_io(config, *keys), std::move(io), *std::move(files)));
+  node::Config of_node = without_io(config, *keys);
+  of_node.applied_at_last_stop = std::move(last_stop);
+  std::unique_ptr<Node> node(new Node(context, std::move(of_node), std::move(io), *std::move(files)));
   node->reactors_ = std::make_unique<Reactors>(*node, *node->real_, config.cores);
   auto step = node->recover();
-  if (step) step = node->real_->serve(*node, node->files_->take_log(), config.listen);
+  if (!step) return std::unexpected(step.error());
+  auto log = node->files_->take_log();
+  Links& links = node->real_->links();
+  step = links.begin_run(*node, config, *node->files_, node->files_->log_disk(), *log);
+  if (!step) return std::unexpected(step.error());
+  links.features().answer_with([its = node.get(), observed = !config.identity.observers.empty()] {
+    auto features = features_of(*its, its->all_keyspaces());
+    if (observed) features.push_back({"observers", {}});
+    return features;
+  });
+  step = node->real_->serve(*node, std::move(log), config.listen);
   if (step) step = node->start();
   if (!step) return std::unexpected(step.error());
   return node;
@@ -105,6 +118,11 @@ std::expected<void, std::string> Node::run() {
   close();
   if (const auto& reason = halted()) return std::unexpected(*reason);
   flush_states();
+  LastStop stop{cluster(), incarnation(), {}};
+  for (const auto& [id, keyspace] : all_keyspaces()) {
+    if (keyspace->replayed()) stop.applied.emplace(id, keyspace->replica().applied());
+  }
+  save_last_stop(files_->directory(), stop);
   return {};
 }
 
@@ -112,6 +130,7 @@ std::expected<void, std::string> Node::run() {
 void Node::flush_states() {
   await_flushes();
   for (const auto& [id, keyspace] : all_keyspaces()) {
+    if (has_failed(id)) continue;        // its state is not to be trusted
     if (!keyspace->settled()) continue;  // in the midst of a command, which the log has
     // Thousands of small flushes take longer than to replay the log.
     if (keyspace->seated() && keyspace->engine().bytes_unflushed() < (1U << 20U)) continue;

@@ -3,6 +3,7 @@
 #include <boost/asio/post.hpp>
 #include <spdlog/spdlog.h>
 
+#include "http/gate.h"
 #include "http/http2_stream.h"
 #include "http/share.h"
 #include "http/text.h"
@@ -53,6 +54,10 @@ bool Hub::asks_guest(std::string_view first_bytes) const {
   const std::string_view target = line.substr(line.find(' ') + 1);
   const std::string_view path = target.substr(0, target.find_first_of(" ?"));
   return std::ranges::any_of(guests, [path](const Guest& guest) { return guest.claims(path); });
+}
+
+void Hub::dispatch(Exchange& exchange) const {
+  gate != nullptr ? gate->pass(exchange, handler_of(exchange)) : handler_of(exchange).handle(exchange);
 }
 
 void Hub::flush_soon(Connection& connection) {

@@ -8,6 +8,7 @@
 
 #include "admin/prometheus.h"
 #include "cluster/pool.h"
+#include "observatory/certificates.h"
 #include "server/service.h"
 
 namespace quorate::server {
@@ -57,6 +58,7 @@ void write_pool_metrics(std::string& out, const cluster::Pool& pool) {
 void write_node_metrics(std::string& out, const Premises& premises) {
   const runtime::Node& node = premises.node;
   const cluster::Pool* pool = premises.pool;
+  write_certificate_metrics(out, premises.node_config, premises.config);
   using Peer = net::Peers::PeerStatus;
   const char* name = "etcd_disk_wal_fsync_duration_seconds";
   write_head(out, name, "histogram", "Time to write and flush a batch of the log.");

@@ -8,21 +8,26 @@
 #include <unistd.h>
 
 #include "config/any_port.h"
+#include "config/changed_settings.h"
 #include "config/reachable.h"
 #include "config/tolerance.h"
 #include "process/cores.h"
 #include "process/notify.h"
 #include "process/start_code.h"
+#include "runtime/links.h"
 #include "runtime/node.h"
 #include "server/foreign_data.h"
 #include "server/identify.h"
 #include "server/pool/joining.h"
 #include "server/pool/setup.h"
 #include "server/proof/settings.h"
+#include "server/reloader.h"
+#include "server/replacement.h"
 #include "server/replicas.h"
 #include "server/restore.h"
 #include "server/services.h"
 #include "server/shutdown.h"
+#include "server/space_watch.h"
 #include "tls/context.h"
 #include "tls/self_signed.h"
 #include "zookeeper/service/zoo_joining.h"
@@ -195,27 +200,34 @@ std::expected<Exit, std::string> run_checked(Config& config) {
   auto of_node = node_config(config, shares, *std::move(admitted->identity));
   if (!of_node) return std::unexpected(of_node.error());
   of_node->links = *links;
+  SpaceWatch* space = nullptr;
+  SpaceWatch::add_to(*of_node, space);
   // ZooKeeper's tools add and remove the servers of a zoo.cfg.
   cluster::Pool* pool = nullptr;
   if (!config.zoo_cfg) {
-    if (auto added = add_pool(*of_node, config, shares, std::move(admitted->seed), pool); !added)
+    if (auto added = add_pool(*of_node, config, shares, std::move(admitted->seed), pool, space); !added)
       return std::unexpected(added.error());
   }
 
   boost::asio::io_context context(1);
   const bool removed = directory->identity() && directory->identity()->removed;
+  const auto listening = time_to_listen(config, *directory);
   const auto opening = std::chrono::steady_clock::now();
   auto node = runtime::Node::open(context, std::move(*directory), std::move(*of_node));
   const auto opened_in = std::chrono::steady_clock::now() - opening;
   if (!node && removed) {
-    spdlog::critical("{}", node.error());
+    spdlog::critical("{}. {}", node.error(), steps_to_join_again(config));
     return exit_removed;
   }
   if (!node) return std::unexpected(node.error());
   spdlog::info("node {:x} ({}) of cluster {:x}, start {}", (*node)->id().value, config.name,
                (*node)->cluster().value, (*node)->incarnation());
+  (*node)->wiring().use_seeds(config.pool.seeds, config.peer_tls.has_value());
+  if (auto current = (*node)->wiring().await_peers(listening); !current)
+    end_at_once(with_replacement_steps(current.error(), config));
   if (auto sound = check_new_keyspaces(**node, config); !sound) return std::unexpected(sound.error());
-  Services services(**node, pool, config, shares, opened_in);
+  Services services(**node, pool, *space, config, shares, opened_in);
+  Reloader reloader(**node, pool, config, services);
   if (auto serving = services.start([] { notify_service_manager("READY=1"); }); !serving)
     return std::unexpected(serving.error());
   std::optional<joining::Porter> porter;
@@ -230,7 +242,7 @@ std::expected<Exit, std::string> run_checked(Config& config) {
     if (!error) unmap_start_code();
   });
   auto ended = (*node)->run();
-  if (!ended) end_at_once(ended.error());
+  if (!ended) end_at_once(with_replacement_steps(ended.error(), config));
   if (!(*node)->removed()) return exit_ok;
   if (config.zoo_cfg) return shutdown.signalled() ? exit_ok : exit_removed;
   spdlog::critical("stopped: the cluster has removed this member; its data directory {} may be deleted",
@@ -242,6 +254,7 @@ std::expected<Exit, std::string> run_checked(Config& config) {
 
 int run_server(const Config& told) {
   std::signal(SIGPIPE, SIG_IGN);
+  std::signal(SIGHUP, SIG_IGN);  // until there is something to reload
   Config config = told;
   const auto ports = choose_ports(config);
   if (!ports) {
@@ -258,7 +271,7 @@ int run_server(const Config& told) {
     ended = run_checked(config);
   }
   if (!ended) {
-    spdlog::critical("{}", ended.error());
+    spdlog::critical("{}", with_replacement_steps(with_place(ended.error(), config.source), config));
     return exit_failed;
   }
   if (*ended == exit_ok) spdlog::info("stopped");

@@ -7,19 +7,21 @@
 
 #include "admin/prometheus.h"
 #include "consul/api/definitions.h"
+#include "consul/api/files/service_files.h"
 #include "consul/api/port.h"
 #include "consul/service/consul_checks.h"
 #include "consul/service/consul_config.h"
+#include "consul/service/consul_growth.h"
 #include "consul/service/consul_links.h"
 #include "consul/service/consul_presence.h"
 #include "consul/service/consul_servers.h"
 #include "consul/service/consul_verdicts.h"
 #include "consul/xds/ads.h"
+#include "core/codec.h"
 #include "http/grpc.h"
-#include "replica/state_inspection.h"
 #include "server/listeners.h"
 #include "server/pool/door.h"
-#include "storage/backup.h"
+#include "server/space_watch.h"
 
 namespace quorate::server {
 namespace {
@@ -38,7 +40,8 @@ api::consul::Settings port_settings(const Served& served, const models::consul::
       .max_txn_ops = served.config.max_txn_ops,
       .session_ttl_min = config.session_ttl_min,
       .cluster = served.node.cluster().value,
-      .max_keys_bytes = std::min<std::size_t>(api::consul::Settings().max_keys_bytes, served.answer_bytes)};
+      .max_keys_bytes = std::min<std::size_t>(api::consul::Settings().max_keys_bytes, served.answer_bytes),
+      .initial_token = config.initial_management_token};
 }
 
 api::dns::Settings dns_settings(const Consul& config, const api::consul::Settings& agent) {
@@ -149,13 +152,14 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
   std::expected<void, std::string> open_agent() {
     if (const std::string why = consul_objection(served_.config); !why.empty()) return std::unexpected(why);
     checks_.emplace(io_, static_cast<OwnEntry&>(*this), join_.node.name, config_);
-    dns_.emplace(io_, model(), dns_settings(config_, port_.agent().settings),
-                 http::Limits{.descriptors = served_.descriptors});
+    auto of_dns = dns_settings(config_, port_.agent().settings);
+    of_dns.may_answer = [this] { return served_.keyspace.replayed(); };
+    dns_.emplace(io_, model(), std::move(of_dns), http::Limits{.descriptors = served_.descriptors});
     links_.emplace(io_, static_cast<Backend&>(*this), *dns_);
     for (const auto& step :
          {presence_.read_files([this](const auto& definition) { return accepts(definition); }),
           listen_for_dns(*dns_, served_.config)}) {
-      if (!step && !served_.keyspace.seated()) return step;
+      if (!step && !served_.keyspace.seated() && !served_.reopened) return step;
       if (!step)
         spdlog::error("keyspace {}: {}; this node goes on without that", served_.config.name, step.error());
     }
@@ -190,6 +194,10 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
   }
 
   void propose(Bytes command, replica::Done done) override {
+    if (std::string why = why_no_room(served_, [this] { return model().bytes(); });
+        !why.empty() && consul_command_adds_data(command))
+      return done(
+          codec::encode(models::consul::Result{models::consul::Fault::refused, std::move(why), false}));
     served_.keyspace.propose(std::move(command), std::move(done));
   }
   void read(replicated_log::ReadMode mode, replica::ReadDone done) override {
@@ -209,10 +217,8 @@ class ConsulKeyspace final : public Service, private Backend, private OwnEntry, 
   std::expected<void, std::string> accepts(const models::consul::Definition& definition) override {
     return checks_ ? checks_->accepts(definition) : std::unexpected("this node is shutting down");
   }
-  std::unique_ptr<storage::BackupWriter> begin_backup() override {
-    return std::make_unique<storage::BackupWriter>(
-        served_.keyspace.engine().snapshot(),
-        std::make_unique<replica::StateInspection>(model().inspection()));
+  backup::StreamPtr backup_file(bool without_quorum) override {
+    return begin_backup(backup::label_for(served_.node, served_.config, without_quorum));
   }
 
   api::consul::Standing standing() const override { return standing_of(served_, &port_.agent().catalog()); }
@@ -273,6 +279,12 @@ std::string consul_objection(const Keyspace& config) {
     return "consul.checks.targets: " + targets.error();
   if (dns_addresses(config).empty()) return {};
   return api::dns::Server::objection({.domain = consul.domain, .datacenter = consul.datacenter});
+}
+
+std::string consul_files_objection(const Keyspace& config) {
+  if (std::string why = consul_objection(config); !why.empty()) return why;
+  const auto definitions = api::files::read_service_files(config.consul->services);
+  return definitions ? "" : definitions.error();
 }
 
 std::expected<void, std::string> listen_for_dns(api::dns::Server& server, const Keyspace& config) {

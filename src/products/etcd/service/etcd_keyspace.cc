@@ -7,7 +7,9 @@
 #include "config/client_limits.h"
 #include "etcd/model/downgrade.h"
 #include "etcd/model/extension.h"
+#include "etcd/model/users.h"
 #include "http/transport.h"
+#include "observatory/certificates.h"
 #include "registry/registry.h"
 #include "server/metrics.h"
 
@@ -61,12 +63,19 @@ std::expected<std::shared_ptr<const api::etcd::Jwt>, std::string> open_jwt(const
 
 }  // namespace
 
+std::string etcd_objection(const Keyspace& keyspace) {
+  if (!keyspace.jwt) return {};
+  const auto jwt = open_jwt(*keyspace.jwt);
+  return jwt ? "" : "tokens of users: " + jwt.error();
+}
+
 EtcdKeyspace::EtcdKeyspace(const Served& served)
     : node_(served.node),
       keyspace_(served.keyspace),
       node_config_(served.node_config),
       config_(served.config),
       managed_(served.managed),
+      reopened_(served.reopened),
       limits_(limits_of(config_, served.answer_bytes, served.descriptors)),
       sharding_(Sharding::create(served)),
       upkeep_(served.io(), *this,
@@ -101,7 +110,7 @@ EtcdKeyspace::~EtcdKeyspace() {
 }
 
 std::expected<void, std::string> EtcdKeyspace::listen() {
-  if (config_.audit_at_start) {
+  if (config_.audit_at_start && !reopened_) {
     if (!model().begin_audit()()) {
       return std::unexpected(
           "keyspace '" + config_.name +
@@ -150,6 +159,20 @@ void EtcdKeyspace::damaged(const std::string& what) {
     keyspace_.propose(std::move(*alarm), [](const replica::Outcome<Bytes>&) {});
 }
 
+// Whoever raises the quota wants the writes to go on. A member that still has no room raises its alarm again.
+void EtcdKeyspace::quota_changed() {
+  if (!has_room(0)) return;
+  for (const models::etcd::Alarm& alarm : model().alarms()) {
+    if (alarm.type != etcdserverpb::NOSPACE) continue;
+    etcdserverpb::AlarmRequest request;
+    request.set_action(etcdserverpb::AlarmRequest::DEACTIVATE);
+    request.set_alarm(etcdserverpb::NOSPACE);
+    request.set_memberid(alarm.member.value);
+    const Bytes command = models::etcd::command(models::etcd::Op::alarm, request.SerializeAsString());
+    keyspace_.propose(models::etcd::own(model().users(), command), [](const replica::Outcome<Bytes>&) {});
+  }
+}
+
 void EtcdKeyspace::shutdown(std::function<void()> done) {
   keyspace_.on_tend(nullptr);
   upkeep_.stop();
@@ -165,22 +188,6 @@ std::uint64_t EtcdKeyspace::most_state_bytes() const {
   if (config_.quota != 0) return config_.quota;
   const auto bytes = sharding_->statistics().bytes;
   return std::min<std::uint64_t>(node_.free_bytes(), INT64_MAX - bytes) + bytes;
-}
-
-std::string EtcdKeyspace::unknown_to_release_0_1() const {
-  if (!node_config_.observers.empty()) return "observers";
-  if (node_.seating() != nullptr) return "a pool";
-  for (const auto& configured : node_config_.keyspaces) {
-    auto& keyspace = *node_.keyspace(configured.name);
-    const auto protocol = registry::find(keyspace.generation().protocol);
-    const std::string where = " in keyspace '" + configured.name + "'";
-    if (configured.model != config_.model) return "the model " + configured.model + where;
-    if (keyspace.generation().number != 0) return "a change of protocol" + where;
-    if (protocol && (*protocol)->wrote == nullptr)
-      return "the protocol " + keyspace.generation().protocol + where;
-    if (const auto used = keyspace.replica().relies_on(); !used.empty()) return used.front() + where;
-  }
-  return {};
 }
 
 std::string EtcdKeyspace::why_no_change(const std::string& keyspace, const std::string& protocol) {

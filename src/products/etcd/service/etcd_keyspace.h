@@ -8,18 +8,24 @@
 #include <string>
 #include <vector>
 
+#include "backup/log.h"
 #include "etcd/api/backend.h"
 #include "etcd/api/etcd_api.h"
 #include "etcd/api/upkeep.h"
 #include "etcd/model/signed_batch.h"
 #include "etcd/service/shard/sharding.h"
 #include "runtime/node.h"
+#include "server/downgrade.h"
 #include "server/far/far_keyspace.h"
 #include "server/listeners.h"
 #include "server/proof/pages.h"
 #include "server/proof/settings.h"
 
 namespace quorate::server {
+
+[[nodiscard]] std::string etcd_objection(const Keyspace& keyspace);  // see DataModel::objection
+
+extern const backup::Format etcd_backup;
 
 class EtcdKeyspace final : public Service, private api::etcd::Backend {
  public:
@@ -29,7 +35,11 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
   [[nodiscard]] std::expected<void, std::string> listen() override;
   void start(std::function<void()> ready) override;
   void shutdown(std::function<void()> done) override;
+  void quota_changed() override;
   [[nodiscard]] runtime::Keyspace& keyspace() override { return keyspace_; }
+  [[nodiscard]] backup::StreamPtr begin_backup(backup::Label label) override {
+    return backup::of_log(keyspace_, std::move(label), [this] { return api_->backup_content(); });
+  }
 
  private:
   void propose(Bytes command, replica::Done done) override {
@@ -58,13 +68,8 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
     return node_.known_at(peer_urls, keyspace_);
   }
   [[nodiscard]] std::uint64_t bytes_on_disk() const override { return node_.bytes_on_disk(); }
-  [[nodiscard]] std::string unknown_to_release_0_1() const override;
-  [[nodiscard]] std::string unknown_to_release_0_2() const override {
-    if (node_.seating() != nullptr) return "a pool";
-    if (!node_.stateful().empty())
-      return "the keyspace '" + node_.stateful().begin()->second->config().name +
-             "', which runs no log protocol";
-    return verifiable_log_in_use(node_);
+  void check_downgrade(int minor, std::move_only_function<void(std::string)> done) override {
+    server::check_downgrade(node_, minor, std::move(done));
   }
   [[nodiscard]] Head head() const override {
     // A seat that serves as a learner is a gateway. It has caught up, and is as ready as a voter.
@@ -84,6 +89,9 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
                             tell(std::move(result));
                           });
     });
+  }
+  [[nodiscard]] backup::StreamPtr backup_file(std::function<backup::StreamPtr()> content) override {
+    return backup::of_log(keyspace_, backup::label_for(node_, config_, false), std::move(content));
   }
   void damaged(const std::string& what) override;
   [[nodiscard]] std::uint64_t quota() const override { return config_.quota; }
@@ -118,6 +126,7 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
   const Config& node_config_;
   const Keyspace& config_;
   std::function<bool()> managed_;
+  const bool reopened_;
   const http::Limits limits_;
   std::unique_ptr<Sharding> sharding_;
   api::etcd::Upkeep upkeep_;

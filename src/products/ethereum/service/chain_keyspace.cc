@@ -5,7 +5,9 @@
 #include "admin/prometheus.h"
 #include "ethereum/ledger/participant.h"
 #include "ethereum/ledger/stakes.h"
+#include "ethereum/service/ethereum_backup.h"
 #include "ethereum/service/front.h"
+#include "server/space_watch.h"
 
 namespace quorate::server {
 namespace {
@@ -34,6 +36,9 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
     ready();
   }
   void shutdown(std::function<void()> done) override { front_.shutdown(std::move(done)); }
+  backup::StreamPtr begin_backup(backup::Label label) override {
+    return backup_of_chain(premises_.io, participant_, std::move(label));
+  }
 
  private:
   const models::ethereum::Books& books() const override { return participant_.books(); }
@@ -41,7 +46,9 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
   std::string obstacle() const override { return participant_.obstacle(); }
   std::uint64_t next_timestamp() const override { return books().head()->header.timestamp; }
   void submit(const Bytes& raw, rpc::Reply reply) override {
-    reply(rpc::answer_to(participant_.submit(raw), books()));
+    const std::string why = why_no_room(premises_, [this] { return participant_.state().bytes_in_use(); });
+    reply(why.empty() ? rpc::answer_to(participant_.submit(raw), books())
+                      : rpc::failure(rpc::Error::refused, why));
   }
   void read(replica::ReadDone done) override { done(Index()); }
 
@@ -104,6 +111,8 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
     if (participant_.charter().power() != ledger::Power::work)
       replica.quorum = static_cast<std::uint32_t>(2 * replica.seats.size() / 3 + 1);
     replica.byzantine = true;
+    replica.bytes = participant_.state().bytes_in_use();
+    replica.quota = premises_.config.quota;
     replica.committed = replica.applied = participant_.books().settled();
     replica.rejoining = now.catching_up;
     if (now.alarm) replica.alarms.emplace_back("REORGANISED");
@@ -128,8 +137,8 @@ class ChainKeyspace final : public BareService, private rpc::Backend {
     reply(rpc::failure(rpc::Error::refused,
                        "the nodes of a chain are those of node.peers in each node's file"));
   }
-  std::string why_no_backup() const override {
-    return "a chain has no snapshots. For a backup, stop one node and copy its data directory";
+  backup::StreamPtr backup_file() override {
+    return begin_backup(backup::label_for(premises_.node, premises_.config, false));
   }
 
   void write_metrics(std::string& out) const {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "core/codec.h"
@@ -45,7 +46,7 @@ class Scratch {
     }
     // One more tells that the key stays when the named ones go.
     for_each_slot(value, *shape.kind, [&](std::string_view member, const Bytes& text) {
-      return !members.put(member, text.view()) || command_->has(flag::lists);
+      return !members.put(member, text.view()) || command_->has(flag::lists) || command_->best_effort;
     });
     members.save();
   }
@@ -53,12 +54,15 @@ class Scratch {
   std::string run(const redis::Batch& like) {
     const redis::Batch batch{{*command_->request}, like.unix_ms, like.seed, like.quota, like.longest_string};
     redis::Execution execution(store_, batch);
+    const std::uint64_t revision = state_.revision;
     (void)execution.go_on();
+    has_written_ = state_.revision != revision;
     return execution.take_result().replies.str();
   }
 
   redis::Key open(std::string_view name) { return store_.open(database(), name); }
   redis::Store& store() { return store_; }
+  [[nodiscard]] bool has_written() const { return has_written_; }  // in run()
 
  private:
   [[nodiscard]] std::uint8_t database() const { return command_->request->database % redis::database_count; }
@@ -69,6 +73,7 @@ class Scratch {
   redis::State state_ = redis::load_state(*engine_);
   models::Pace pace_;
   redis::Store store_{txn_, &txn_, state_, pace_};
+  bool has_written_ = false;
 };
 
 // A command that fills a hash has a value behind each name.
@@ -94,7 +99,8 @@ void note_change(const Command& command, Scratch& scratch, redis::Key key, const
                     : type == redis::Type::hash ? Kind::field
                                                 : Kind::member;
   before.kind ? edit.remove_all_but(kind) : edit.remove_all();
-  if (key.record.expiry.unix_ms != before.ends_ms) edit.expire(key.record.expiry.unix_ms);
+  if (!command.has(flag::names | flag::counts)) return edit.expire(key.record.expiry.unix_ms);
+  if (before.ends_ms != 0) edit.end_with(before.ends_ms);
   const auto count = [&](std::string_view name, std::string_view now) {
     const auto was = before.kind ? text_of(slot_of(seen.value, kind, name)) : std::nullopt;
     edit.add(kind, name, was ? was->view() : "0", now, seen.trusted_above);
@@ -107,14 +113,91 @@ void note_change(const Command& command, Scratch& scratch, redis::Key key, const
                             : note_members(command, members, kind, seen.value, edit);
 }
 
+// The value without what has expired, or nothing if nothing has. It stays a private copy unless a command
+// writes to it, because another node may have extended the time to live.
+std::optional<Value> without_expired(const Value& value, std::int64_t unix_ms, Author& author) {
+  if (!has_expired(value, unix_ms)) return std::nullopt;
+  Value rest = value;
+  Edit edit(rest, author);
+  edit.remove_expired();
+  edit.apply();
+  return rest;
+}
+
+// For a command that no rule of merging describes: the cells are made to show what the scratch copy holds.
+void note_outcome(Scratch& scratch, redis::Key key, const Shape& before, const Value& value, Edit& edit) {
+  const redis::Record record = key.record;
+  const Kind kind = record.type == redis::Type::hash ? Kind::field : Kind::member;
+  if (!key.exists || record.type == redis::Type::string) {
+    edit.remove_all();
+    if (key.exists) edit.put(Kind::string, "", record.body), edit.expire(record.expiry.unix_ms);
+    return;
+  }
+  const bool stays = before.kind == kind;
+  stays ? edit.remove_all_but(kind) : edit.remove_all();
+  const bool keeps_expiry = record.expiry.unix_ms == (stays ? before.ends_ms : 0);
+  if (!keeps_expiry) edit.expire(record.expiry.unix_ms);
+  if (record.expiry.unix_ms != 0) edit.end_with(record.expiry.unix_ms);
+  const redis::Collection members(scratch.store(), std::move(key), record.type);
+  for_each_slot(value, kind, [&](std::string_view name, const Bytes& /*text*/) {
+    if (stays && !members.get(name)) edit.remove(slot_of(value, kind, name));
+    return stays;
+  });
+  redis::Page page;
+  do {
+    page = members.page(page.next);
+    for (const redis::Item& item : page.items) {
+      const auto was = stays ? text_of(slot_of(value, kind, item.name)) : std::nullopt;
+      if (!was || was->view() != item.value) edit.put(kind, item.name, Bytes::copy(item.value));
+    }
+  } while (page.next != 0);
+}
+
+// Turns what a writing command did to the scratch copy of one key into cells.
+void note_write(const Command& command, Scratch& scratch, std::string_view name, const Shape& before,
+                std::optional<Value> unexpired, Seen& seen, Author& author) {
+  const bool deletes = command.spec->name.starts_with("del") || command.spec->name == "unlink";
+  const bool removes_members = command.has(flag::names) && !command.has(flag::grows);
+  if (removes_members && (unexpired || !scratch.has_written())) {
+    // They are removed also where they are hidden, and nothing else is.
+    Edit edit(seen.value, author);
+    const Kind kind = command.spec->name.starts_with('h') ? Kind::field : Kind::member;
+    const std::set<std::string_view> members(command.words.begin() + 2, command.words.end());
+    for (const std::string_view member : members) edit.remove(slot_of(seen.value, kind, member));
+    if (edit.apply()) seen.changed = true;
+    return;
+  }
+  if (!scratch.has_written() && !deletes && !command.has(flag::grows)) return;
+  if (unexpired) {
+    seen.value = *std::move(unexpired);
+    seen.changed = true;
+  }
+  Edit edit(seen.value, author);
+  redis::Key key = scratch.open(name);
+  if (command.best_effort) {
+    note_outcome(scratch, std::move(key), before, seen.value, edit);
+  } else if (key.exists && !command.has(flag::assigns)) {
+    note_change(command, scratch, std::move(key), before, seen, edit);
+  } else {
+    edit.remove_all();
+    if (key.exists) edit.put(Kind::string, "", key.record.body);
+    if (key.exists) edit.expire(key.record.expiry.unix_ms);
+  }
+  if (edit.apply()) seen.changed = true;
+  if (seen.partial && edit.has_removed_all()) seen.lacks = true;
+  if (seen.partial && shape_of(seen.value).ends_ms != 0) seen.lacks = true;
+}
+
 }  // namespace
 
-Command parse(const redis::Request& request) {
+Command parse(const redis::Request& request, bool best_effort) {
   Command command{&request};
   auto& words = command.words;
   if (request.kind == redis::Request::Kind::command) redis::unpack(request.words.view(), words);
   const redis::Spec* spec = words.empty() ? nullptr : redis::find_spec(words.front());
-  if (spec == nullptr || !spec->takes(words.size()) || redis::needs_log(*spec, words)) return command;
+  if (spec == nullptr || !spec->takes(words.size()) || spec->has(flag::added)) return command;
+  command.best_effort = redis::needs_log(*spec, words);
+  if (command.best_effort && !best_effort) return command;
   command.spec = spec;
   std::int64_t first = spec->first_key;
   std::int64_t last = spec->last_key < 0 ? std::ssize(words) - 1 : spec->last_key;
@@ -130,7 +213,7 @@ Command parse(const redis::Request& request) {
 }
 
 void add_parts(const Command& command, std::optional<Parts>& to) {
-  if (command.has(flag::lists)) to.reset();
+  if (command.has(flag::lists) || command.best_effort) to.reset();
   if (!to || !command.has(flag::names)) return;
   for (std::size_t at = 2; at < command.words.size(); at += step_of_names(command))
     to->push_back(part_of(command.words[at]));
@@ -144,25 +227,21 @@ std::string execute(const Command& command, const redis::Batch& batch, std::span
     return error_reply("ERR under gossip a hash or a set has at most 8 MiB, with its tombstones");
   Scratch scratch(command);
   std::vector<Shape> before;
+  std::vector<std::optional<Value>> unexpired;
   for (std::size_t i = 0; i < keys.size(); ++i) {
-    before.push_back(shape_at(keys[i]->value, batch.unix_ms));
-    scratch.load(command.keys[i], keys[i]->value, before.back(), batch.unix_ms);
+    unexpired.push_back(without_expired(keys[i]->value, batch.unix_ms, author));
+    const Value& value = unexpired.back() ? *unexpired.back() : keys[i]->value;
+    before.push_back(shape_at(value, batch.unix_ms));
+    scratch.load(command.keys[i], value, before.back(), batch.unix_ms);
   }
+  const std::uint64_t loaded = scratch.store().state.revision;
   std::string reply = scratch.run(batch);
   for (std::size_t i = 0; i < keys.size() && command.has(flag::writes) && !reply.starts_with('-'); ++i) {
-    Seen& seen = *keys[i];
-    Edit edit(seen.value, author);
-    redis::Key key = scratch.open(command.keys[i]);
-    if (key.exists && !command.has(flag::assigns)) {
-      note_change(command, scratch, std::move(key), before[i], seen, edit);
-    } else {
-      edit.remove_all();
-      if (key.exists) edit.put(Kind::string, "", key.record.body);
-      if (key.exists) edit.expire(key.record.expiry.unix_ms);
+    if (command.best_effort) {
+      const redis::Key key = scratch.open(command.keys[i]);
+      if (key.exists == before[i].kind.has_value() && key.record.revision <= loaded) continue;
     }
-    if (edit.apply()) seen.changed = true;
-    if (seen.partial && edit.has_removed_all()) seen.lacks = true;
-    if (seen.partial && shape_of(seen.value).ends_ms != 0) seen.lacks = true;
+    note_write(command, scratch, command.keys[i], before[i], std::move(unexpired[i]), *keys[i], author);
   }
   return reply;
 }

@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 
 #include "redis/api/port.h"
-#include "redis/ring/backup.h"
 #include "redis/ring/group.h"
 #include "redis/service/redis_backend.h"
+#include "redis/service/redis_backup.h"
 #include "redis/service/redis_keyspace.h"
 #include "registry/pool.h"
 
@@ -15,21 +15,6 @@ namespace quorate::server {
 namespace {
 
 constexpr std::uint64_t largest_gossip_request = 4U << 20U;
-
-class GossipBackup final : public api::redis::Backup {
- public:
-  explicit GossipBackup(eventual::Walker& walker) : backup_(walker) {}
-  [[nodiscard]] bool done() const override { return backup_.done(); }
-  void next(Piece done) override {
-    backup_.next([done = std::move(done)](std::optional<std::string> piece) mutable {
-      piece ? done(*std::move(piece))
-            : done(std::unexpected("CLUSTERDOWN Too few nodes answer for some keys"));
-    });
-  }
-
- private:
-  eventual::Backup backup_;
-};
 
 // A member leaves the ring first. The log removes it when it holds nothing.
 void leave_ring(const runtime::Keyspace& log, eventual::Group& group, NodeId member, admin::Changed done) {
@@ -67,11 +52,17 @@ class GossipBackend final : public api::redis::Backend {
     group_.execute(std::move(batch), std::move(done));
   }
   void read(models::redis::Batch batch, Answered done) override { write(std::move(batch), std::move(done)); }
+  [[nodiscard]] bool best_effort() const override { return group_.site().settings.best_effort; }
   [[nodiscard]] const models::redis::State& state() const override {
     state_.bytes = group_.site().store.totals().bytes;
     return state_;
   }
-  void begin_backup(BackupBegun done) override { done(std::make_unique<GossipBackup>(group_.walker())); }
+  [[nodiscard]] backup::StreamPtr backup_file(backup::Label label) override {
+    return backup_of_ring(group_, std::move(label));
+  }
+  [[nodiscard]] backup::Label backup_label() const override {
+    return backup::label_for(served_.node, served_.config, false);
+  }
 
   [[nodiscard]] api::redis::Standing standing() const override {
     const eventual::Site& site = group_.site();
@@ -140,12 +131,18 @@ std::expected<node::MakeStateful, std::string> gossip_group(const Config& node, 
   eventual::Settings settings{
       .zone = node.pool.zone,
       .unix_us = [] { return static_cast<std::uint64_t>(api::redis::unix_microseconds()); },
-      .gossip = registry::for_pulse()};
+      .gossip = registry::for_pulse(),
+      .always_writable = true};
   for (const auto& [name, value] : keyspace.options) {
     const auto number = static_cast<std::uint32_t>(value);
+    if (name == "best_effort") {
+      if (value > 1) return std::unexpected("options.best_effort must be 0 or 1");
+      settings.best_effort = value == 1;
+      continue;
+    }
     if (name != "n" && name != "r" && name != "w" && name != "max_drift_ms")
       return std::unexpected("gossip has no option '" + one_line(name) +
-                             "'; it has n, r, w and max_drift_ms");
+                             "'; it has n, r, w, max_drift_ms and best_effort");
     if (value == 0) return std::unexpected("options." + name + " must be at least 1");
     if (name == "max_drift_ms") settings.max_drift = number * 1ms;
     if (name.size() == 1)
@@ -172,7 +169,8 @@ std::unique_ptr<BareService> serve_gossip(const Premises& premises, node::Statef
                       .admin = premises.admin,
                       .pool = premises.pool,
                       .managed = premises.managed,
-                      .observatory = premises.observatory};
+                      .observatory = premises.observatory,
+                      .backups = premises.backups};
   auto& its = static_cast<eventual::Group&>(group);
   return serve_redis_by(
       served, [&its](const Served& lasting) { return std::make_unique<GossipBackend>(lasting, its); },

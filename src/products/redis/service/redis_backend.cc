@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "consul/service/consul_servers.h"
-#include "replica/state_inspection.h"
+#include "server/space_watch.h"
 
 namespace quorate::server {
 namespace {
@@ -16,7 +16,9 @@ constexpr std::size_t most_long_redis_reads = 1024;
 }  // namespace
 
 void RedisLogBackend::write(models::redis::Batch batch, Answered done) {
-  if (served_.node.low_on_space()) batch.quota = 1;  // only what makes room goes through
+  // The model checks the quota itself, request by request. With a quota of 1 only what makes room goes
+  // through.
+  if (!why_no_room(served_, [] { return 0U; }).empty()) batch.quota = 1;
   served_.keyspace.propose(models::redis::encode(models::redis::Command(std::move(batch))),
                            [done = std::move(done)](const replica::Outcome<Bytes>& outcome) mutable {
                              outcome ? done(models::redis::decode_result(*outcome))
@@ -103,17 +105,6 @@ void change_redis(const Served& served, const api::redis::Change& change, api::r
                     changed = std::unexpected("too few voters would answer after this change");
                   done(std::move(changed));
                 });
-}
-
-void RedisLogBackend::begin_backup(BackupBegun done) {
-  served_.keyspace.read(
-      replicated_log::ReadMode::quorum,
-      [this, alive = alive_, done = std::move(done)](const replica::Outcome<Index>& outcome) mutable {
-        if (!*alive) return;
-        if (!outcome) return done(std::unexpected(outcome.error()));
-        done(api::redis::backup_of(served_.keyspace.engine().snapshot(),
-                                   std::make_unique<replica::StateInspection>(model().inspection())));
-      });
 }
 
 }  // namespace quorate::server

@@ -8,6 +8,7 @@
 #include "zookeeper/model/paths.h"
 #include "zookeeper/model/tables.h"
 #include "zookeeper/model/znode_model.h"
+#include "zookeeper/service/zookeeper_logins.h"
 
 namespace quorate::server {
 namespace {
@@ -48,6 +49,7 @@ class ZnodeSubject final : public LogSubject<znode::ZnodeModel> {
   void describe(dashboard::Replica& replica) override {
     const znode::Statistics now = model().statistics();
     replica.bytes = now.data_bytes;
+    replica.quota = served_.config.quota;
     replica.facts = {{"znodes", std::to_string(now.nodes)},
                      {"ephemerals", std::to_string(now.ephemerals)},
                      {"sessions", std::to_string(now.sessions)}};
@@ -65,8 +67,9 @@ class ZnodeSubject final : public LogSubject<znode::ZnodeModel> {
       viewer.proof =
           znode::digest_identity(login.name + ":" + login.secret, settings().digest_algorithm.c_str()).id;
     }
-    const auto& required = settings().required_schemes;
-    if (!required.empty() && (viewer.proof.empty() || !required.contains("digest"))) viewer = {};
+    const std::set<std::string> required = required_proofs(settings());
+    const bool proven = required.contains("digest") || required.contains("digest:" + viewer.proof);
+    if (!required.empty() && (viewer.proof.empty() || !proven)) viewer = {};
     done(std::move(viewer));
   }
 

@@ -5,6 +5,9 @@
 
 #include <spdlog/spdlog.h>
 
+#include "server/space_watch.h"
+#include "zookeeper/service/zoo_growth.h"
+#include "zookeeper/service/zookeeper_logins.h"
 namespace quorate::server {
 namespace {
 
@@ -35,7 +38,7 @@ api::zookeeper::Settings settings_of(const Served& served) {
   settings.skip_acl = config.skip_acl;
   settings.enforce_quota = config.enforce_quota;
   settings.sasl = config.sasl;
-  settings.required_schemes = config.required_schemes;
+  settings.required_schemes = required_proofs(config);
   settings.read_only_sessions = config.read_only_sessions;
   if (config.read_only_mode) settings.words.insert("isro");  // by which clients look for a better server
   for (const auto& address : served.config.listen)
@@ -133,7 +136,25 @@ void ZookeeperKeyspace::start(std::function<void()> ready) {
 
 void ZookeeperKeyspace::shutdown(std::function<void()> done) {
   if (audit_) audit_->stopping();
-  listeners_.shutdown(std::move(done));
+  listeners_.shutdown([this, done = std::move(done)] {
+    ensemble_.stop();
+    done();
+  });
+}
+
+// The statistics look at every connection, so they are taken once for each state and not for each request.
+std::uint64_t ZookeeperKeyspace::data_bytes() {
+  if (counted_.zxid != model().zxid()) counted_ = model().statistics();
+  return counted_.data_bytes;
+}
+
+// The refusal has no zxid. The present one could be lower than that of an answer in front of it.
+void ZookeeperKeyspace::propose(Bytes command, replica::Done done, std::uint64_t stream) {
+  if (audit_) done = audit_->recording(command, std::move(done));
+  const auto used = [this] { return data_bytes(); };
+  if (!why_no_room(served_, used).empty() && znode_command_adds_data(command, served_.keyspace.engine()))
+    return done(models::znode::make_answer(0, models::znode::Error::quota_exceeded));
+  served_.keyspace.propose(std::move(command), std::move(done), stream);
 }
 
 // ZooKeeper waits as long, so that an election changes no mode. A server that has not replayed or mended
@@ -149,6 +170,7 @@ bool ZookeeperKeyspace::read_only() const {
 Standing ZookeeperKeyspace::standing() const {
   const auto& keyspace = served_.keyspace;
   if (keyspace.leader().none()) return {.role = read_only() ? Role::read_only : Role::looking};
+  if (!keyspace.replayed()) return {.role = Role::looking};
   const auto members = keyspace.status().membership;
   Standing standing{.voters = static_cast<std::size_t>(std::ranges::count_if(
                         members.members, [&](const Member& m) { return members.votes(m.id); }))};
