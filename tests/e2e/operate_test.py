@@ -105,7 +105,7 @@ def check_verbs_that_look(cluster: Operated) -> None:
     names, one = list(cluster.nodes), cluster.at('n2')
     for words in (('status',), ('member', 'list'), ('nodes',)):
         wait_for(f'{words} to name all', lambda words=words: all(name in cluster.until(*words, endpoints=one) for name in names))
-    assert cluster.until('endpoint', 'health', '--cluster', endpoints=one).count('is healthy') == len(names)
+    wait_for('all to be healthy', lambda: cluster.until('endpoint', 'health', '--cluster', endpoints=one).count('is healthy') == len(names))
     assert len(json.loads(cluster.until('status', '--json', endpoints=one))) == len(names)
     assert cluster.do('keyspace', 'list', endpoints=one).startswith(f'default, {cluster.kind.protocol}')
     diagnosis = cluster.until('doctor', endpoints=one)
@@ -122,7 +122,7 @@ def check_change_of_protocol(cluster: Operated) -> None:
     with ThreadPoolExecutor() as threads:  # where members may lie, more than one must be asked
         for name in ('n1',) if kind.trusts_its_nodes else ('n1', 'n2'):
             threads.submit(cluster.verb, 'keyspace', 'set', 'default', '--protocol', kind.becomes, endpoints=cluster.at(name))
-    wait_for('the new protocol', lambda: f'protocol {kind.becomes}' in cluster.do('keyspace', 'show', 'default'))
+    wait_for('the new protocol', lambda: f'protocol {kind.becomes}' in cluster.until('keyspace', 'show', 'default'))
     cluster.until('endpoint', 'health')
 
 
@@ -160,8 +160,8 @@ def check_pool(cluster: Operated) -> None:
         return
     port = cluster.create('more', '--model', 'redis')
     there = f'{cluster["n3"].host}:{port}'
-    assert 'keyspace more, redis under raft' in cluster.until('status', endpoints=there)
-    assert cluster.until('nodes', endpoints=there).count('alive') == 3
+    assert 'keyspace more, redis under raft' in (told := cluster.until('status', endpoints=there)), told
+    wait_for('three nodes', lambda: cluster.until('nodes', endpoints=there).count('alive') == 3)
     assert 'under zab now' in cluster.do('keyspace', 'set', 'more', '--protocol', 'zab', endpoints=there)
     assert 'the pool chooses' in cluster.refused('member', 'remove', 'n1', endpoints=there)
     cluster.do('keyspace', 'drop', 'more', '--yes', endpoints=there)
@@ -185,6 +185,9 @@ def check_lost_quorum(cluster: Operated, threads: ThreadPoolExecutor) -> None:
     if kind.model == 'consul':
         blocked = threads.submit(page, last, '/v1/kv/lock?index=1000000', seconds=90)
         wait_for('the read to wait', lambda: 'blocking_queries 1' in page(f'{cluster["n3"].host}:{cluster.metrics}', '/metrics')[1])
+    subscriber = Client(cluster.port, cluster['n3'].host) if kind.model == 'redis' and kind.becomes else None
+    if subscriber:
+        subscriber('SUBSCRIBE', 'news')
     for name in ('n1', 'n2'):
         cluster[name].kill()
     wait_for('/health to fail', lambda: page(last, '/health')[0] == 503, 90, 0.3)
@@ -195,7 +198,8 @@ def check_lost_quorum(cluster: Operated, threads: ThreadPoolExecutor) -> None:
         assert done.returncode == 1 and 'n3' in done.stdout, done
     if blocked:
         assert blocked.result() == (500, 'No cluster leader')
-    if kind.model == 'redis' and kind.becomes:
+    if subscriber:
+        assert subscriber.file.read() == b''
         client = Client(cluster.port, cluster['n3'].host)
         wait_for('it to be no master', lambda: client.info()['role'] != 'master')
         assert client.refusal('PING').startswith('CLUSTERDOWN')

@@ -71,7 +71,9 @@ def no_increment_is_lost_with_the_leader() -> None:
         assert 60 <= int(wait_for('the count', lambda: client('get', 'count'))) <= 60 + unknown
         os.kill(other['pid'], signal.SIGKILL)
         wait_for('its end', lambda: not alive(other['pid']))
-        assert client.refusal('get', 'count').startswith('CLUSTERDOWN') and client('ping') == 'PONG'
+        assert client.refusal('get', 'count').startswith('CLUSTERDOWN')
+        wait_for('it to say that it is cut off', lambda: client.info()['role'] != 'master')
+        assert client.refusal('ping').startswith('CLUSTERDOWN')
 
 
 def keys_expire_where_members_may_lie() -> None:

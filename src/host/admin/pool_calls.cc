@@ -129,15 +129,17 @@ PoolGuard guard_with_url(const server::Keyspace& keyspace) {
 
 PoolGuard pool_guard(const Service& service) {
   const server::Premises& premises = service.premises();
+  // The directory comes first, because it has the settings that were changed while the keyspace ran.
+  if (premises.pool != nullptr) {
+    for (const auto& [serial, row] : premises.pool->atlas().keyspaces()) {
+      if (!row.from_file) continue;
+      const auto keyspace = server::keyspace_of(row.spec, premises.node_config);
+      if (keyspace && server::runs_pool(*keyspace, premises.node_config)) return guard_with_url(*keyspace);
+    }
+  }
   for (const server::Keyspace& each : premises.node_config.keyspaces) {
     if (server::runs_pool(each, premises.node_config) && !server::stands_alone(each))
       return guard_with_url(each);
-  }
-  if (premises.pool == nullptr) return {};
-  for (const auto& [serial, row] : premises.pool->atlas().keyspaces()) {
-    if (!row.from_file) continue;
-    const auto keyspace = server::keyspace_of(row.spec, premises.node_config);
-    if (keyspace && server::runs_pool(*keyspace, premises.node_config)) return guard_with_url(*keyspace);
   }
   return {};
 }

@@ -1,5 +1,6 @@
 #include "server/restart_gate.h"
 
+#include "observatory/port_trials.h"
 #include "server/logless.h"
 
 namespace quorate::server {
@@ -9,7 +10,8 @@ namespace {
 bool is_public_page(std::string_view path) {
   const bool dashboard_file = path == "/ui" || (path.starts_with("/ui/") && !path.starts_with("/ui/api/"));
   return dashboard_file || path == "/health" || path == "/metrics" || path == "/version" ||
-         path.starts_with("/livez") || path.starts_with("/readyz") || path.starts_with("/grpc.health.v1.");
+         path == trial_path || path.starts_with("/livez") || path.starts_with("/readyz") ||
+         path.starts_with("/grpc.health.v1.");
 }
 
 }  // namespace

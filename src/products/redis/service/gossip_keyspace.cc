@@ -34,6 +34,7 @@ void leave_ring(const runtime::Keyspace& log, eventual::Group& group, NodeId mem
 std::string why_ring_serves_nobody(const eventual::Group& group) {
   const eventual::Site& site = group.site();
   if (!site.serves()) return "this node has no place in the ring yet";
+  if (site.takes_fewer()) return {};
   const eventual::Quorum quorum = site.quorum({});
   const auto reached =
       static_cast<std::size_t>(std::ranges::count_if(site.charter.members, [&](NodeId member) {

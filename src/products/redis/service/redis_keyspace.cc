@@ -6,6 +6,7 @@
 #include <spdlog/spdlog.h>
 
 #include "admin/prometheus.h"
+#include "redis/api/conversation.h"
 #include "redis/api/port.h"
 #include "redis/script/lua_engine.h"
 #include "redis/service/redis_backend.h"
@@ -50,6 +51,7 @@ class RedisKeyspace final : public Service {
         backend_(backend(served_)),
         listeners_(served) {
     hooks.metrics = [this](std::string& out) { write_metrics(out); };
+    hooks.cut_off = [this] { send_waiting_clients_away(); };
     hooks.refusals.no_login.message = "this keyspace needs its password: --user default:PASSWORD";
     listeners_.admin().hooks = std::move(hooks);
   }
@@ -97,6 +99,14 @@ class RedisKeyspace final : public Service {
   }
 
  private:
+  // No message and no element would reach them here. Their libraries connect again, to another node.
+  void send_waiting_clients_away() {
+    if (!port_ || serves_) return;
+    for (const auto& [id, client] : port_->conversations) {
+      if (client->subscribed() || client->blocked()) client->hang_up();
+    }
+  }
+
   void write_metrics(std::string& out) const {
     const auto put = [&out](std::string_view name, const char* help, std::uint64_t value) {
       admin::write_metric(out, "quorate_redis_" + std::string(name),
