@@ -169,6 +169,7 @@ def one_login_saves_a_pool_which_grows_back_from_one_node() -> None:
             assert wait_for('the data after a crash', lambda: old[only].at(near).get('k7'), LONG) == large['k7']
             assert int(old[only].at(near).put('k', 'v')['header']['revision']) > 1000
 
+            old.do('keyspace', 'set', 'default', '--set', 'quota=77MiB')
             old.do('user', 'add', 'root:pw')
             old.do('auth', 'enable')
             old.refused('snapshot', 'save', '--all', folder + '/none', endpoints=asked)
@@ -187,6 +188,11 @@ def one_login_saves_a_pool_which_grows_back_from_one_node() -> None:
         with new:
             side_by_side(lambda each: each.expect('127.0.0.1', 1), keyspaces)
             assert {key: wait_for(key, lambda key=key: new['n1'].at(far).get(key)) for key in large} == large  # type: ignore[misc]
+            assert '77MiB' in new.do('keyspace', 'show', 'default')
+            guarded = Keyspace('guarded', 'etcd', port=free_port())
+            new.do('snapshot', 'restore', folder + '/all/plain.db', '--into-pool', '--as', guarded.name, '--port', str(guarded.port))
+            assert Rpc(guarded.port).http('POST', '/v3/kv/range', '{"key": "bg=="}')[0] != 200
+            assert new.do('get', 'n', endpoints=f'127.0.0.1:{guarded.port}') == 'n\n1\n'
             last = [new.join(name) for name in ('a', 'b')][-1]
             wanted = ['default', *(each.name for each in keyspaces)]
             wait_for('three replicas of each', lambda: all(new.places()[name] == ['a', 'b', 'n1'] for name in wanted), LONG)

@@ -83,7 +83,7 @@ def its_data_is_taken_up() -> None:
                 expect_tree(addresses['tree'])
                 for name in ('pbft', 'hotstuff'):
                     assert execute(QUORATE, 'get', 'k', '--prefix', '--endpoints', addresses[name]).splitlines() == written(name)
-                listed = json.loads(execute(QUORATE, 'keyspace', 'list', '--json', '--endpoints', addresses['pbft']))
+                listed = json.loads(execute(QUORATE, 'keyspace', 'list', '--json', '--endpoints', addresses['users'], '--user', 'root:pw'))
                 [users] = [each for each in listed['keyspaces'] if each['name'] == 'users']
                 assert [past['protocol'] for past in users['past']] + [users['protocol']] == ['raft', 'multi_paxos', 'zab']
         assert execute(QUORATE, 'key', Path(folder, 'n1')).strip() == NODE_KEY

@@ -74,7 +74,8 @@ void Pool::refresh(Done done) {
 void Pool::change(Change change, Done done) {
   if (closed_) return done(std::unexpected(Refusal{false, "this node stops"}));
   const auto health = pulse_.health();
-  if (auto* create = std::get_if<Create>(&change)) {
+  // A caller that names the nodes to avoid, as a restore does, has chosen the place itself.
+  if (auto* create = std::get_if<Create>(&change); create != nullptr && create->avoid.empty()) {
     const auto avoid = nodes_to_avoid(atlas(), health, create->spec, site_.config.leader_pin);
     create->avoid.assign(avoid.begin(), avoid.end());
   }

@@ -9,7 +9,10 @@
 #include "backup/restorer.h"
 #include "backup/sender.h"
 #include "cluster/names.h"
+#include "server/logins.h"
 #include "server/models.h"
+#include "server/pool/guard.h"
+#include "server/pool/policy_calls.h"
 #include "server/pool/report.h"
 
 namespace quorate::backup {
@@ -62,7 +65,11 @@ void send_file(http::Call& call, const std::shared_ptr<bool>& places,
 bool keyspace_has_login(const admin::Service& service) {
   const server::Keyspace& config = service.premises().config;
   if (config.tls && config.tls->verify && !config.tls->certificate_optional) return true;
-  return service.subject().asks() != dashboard::Asks::nothing;
+  const server::DataModel& model = **server::find_data_model(config.model);
+  if (runtime::Keyspace* log = service.premises().log)
+    return model.logins->current(config, log->model()).demanded;
+  return model.logins->current(config, *model.make(0))
+      .demanded;  // the login of a chain is no part of its state
 }
 
 // The pool has no row for a keyspace that it can not place, such as a chain. It only knows which nodes serve
@@ -102,10 +109,21 @@ void list_keyspaces(const server::Premises& premises, const http::CallPtr& call,
     quoratepb::PoolSurveyRequest request;
     request.set_for_backup(true);
     auto list = server::report_on(*premises.pool, {}, request, premises.node_config);
+    *list.mutable_policy() = server::report_on_policy(premises.pool->atlas(), premises.node_config);
     add_unplaced(list, premises.pool->atlas(), premises.node_config);
     admin::reply(*call, list);
   };
   without_quorum ? answer({}) : premises.pool->refresh(answer);
+}
+
+// Answers the call if this node's file takes another keyspace for the guard than the pool does. The caller
+// has then shown the wrong login, or none.
+bool refused_for_wrong_guard(const server::Premises& premises, http::Call& call) {
+  if (premises.pool == nullptr) return false;
+  std::string why = server::guard_objection({premises.node, *premises.pool, premises.node_config});
+  if (why.empty()) return false;
+  call.finish({http::Code::failed_precondition, std::move(why)});
+  return true;
 }
 
 void answer_restore(http::Call& call, const Restorer::State& state) {
@@ -134,7 +152,9 @@ void add_backup_calls(admin::Service& service) {
       });
   service.add_stream<SaveRequest>(
       "/quoratepb.Backup/SaveKeyspace", Needs::pool_operator,
-      [&access, places = std::make_shared<bool>()](const http::CallPtr& call, const SaveRequest& request) {
+      [&premises, &access, places = std::make_shared<bool>()](const http::CallPtr& call,
+                                                              const SaveRequest& request) {
+        if (refused_for_wrong_guard(premises, *call)) return;
         send_file(*call, places, [&] {
           return access.downloads->open({request.keyspace(), request.without_quorum(), !access.has_login()});
         });
@@ -142,13 +162,15 @@ void add_backup_calls(admin::Service& service) {
   service.add<quoratepb::BackupListRequest>(
       "/quoratepb.Backup/List", Needs::pool_operator,
       [&premises](const http::CallPtr& call, const quoratepb::BackupListRequest& request) {
-        list_keyspaces(premises, call, request.without_quorum());
+        if (!refused_for_wrong_guard(premises, *call))
+          list_keyspaces(premises, call, request.without_quorum());
       });
 
   static constexpr const char* no_pool = "this node can be in no pool, so it takes no new keyspace";
   service.add<quoratepb::BackupRestoreRequest>(
       "/quoratepb.Backup/BeginRestore", Needs::pool_operator,
-      [&access](const http::CallPtr& call, const quoratepb::BackupRestoreRequest& request) {
+      [&premises, &access](const http::CallPtr& call, const quoratepb::BackupRestoreRequest& request) {
+        if (refused_for_wrong_guard(premises, *call)) return;
         if (access.restorer == nullptr) return answer_restore(*call, std::unexpected(no_pool));
         access.restorer->begin(request,
                                [call](const Restorer::State& state) { answer_restore(*call, state); });

@@ -197,7 +197,10 @@ Restorer::State Restorer::go_on(const quoratepb::BackupUpload& upload) {
   state.set_id(job.id);
   state.set_stage(job.stage);
   state.set_bytes(job.bytes);
-  if (job.over) state.mutable_warnings()->Assign(job.warnings.begin(), job.warnings.end());
+  if (!job.over) return state;
+  state.mutable_warnings()->Assign(job.warnings.begin(), job.warnings.end());
+  state.set_login(job.login.login());
+  state.set_password(job.login.password());
   return state;
 }
 

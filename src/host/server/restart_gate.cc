@@ -25,7 +25,8 @@ std::unique_ptr<http::Gate> make_restart_gate(const Premises& premises) {
           .exempts = is_public_page,
           .reason = "this member has not caught up with a quorum since it started, so its state may be "
                     "outdated and it serves nothing yet. Start the other members. If they are lost for good, "
-                    "stop this one and run `quorate recover` with its data directory"});
+                    "stop this one and run `quorate recover` with its data directory. To get a backup of it, "
+                    "stop it and run `quorate snapshot save FILE --data-dir DIR`"});
 }
 
 }  // namespace quorate::server

@@ -186,13 +186,44 @@ std::expected<runtime::RestoreConfig, std::string> plan_restore(const Config& co
   return how;
 }
 
-// Without a row in the new pool, a keyspace of the configuration would want as many replicas as it is
-// restored on.
-bool grows_back(const SavedKeyspace& saved, const Keyspace& keyspace, const runtime::RestoreConfig& how,
-                const Config& config) {
-  const bool keeps_members = saved.pinned || config.source == "flags" || config.zoo_cfg ||
-                             !config.observers.empty() || !why_unmovable(keyspace).empty();
-  return saved.spec.replicas > config.members.size() && !keeps_members && !how.stands_alone;
+// Whether the pool may add members to a keyspace of the configuration.
+bool is_movable(const SavedKeyspace& saved, const Keyspace& keyspace, const Config& config) {
+  return !saved.pinned && config.source != "flags" && config.observers.empty() &&
+         why_unmovable(keyspace).empty();
+}
+
+// A cluster has no pool until something needs one. Here that is whatever only the pool's directory remembers.
+std::expected<void, std::string> found_pool_if_needed(const Config& config, const RestoreOptions& options,
+                                                      std::vector<RefoundedKeyspace>& pooled,
+                                                      std::vector<runtime::RestoreConfig>& all) {
+  const auto members = static_cast<std::uint32_t>(config.members.size());
+  const bool possible = !config.zoo_cfg && std::ranges::none_of(all, [](const runtime::RestoreConfig& how) {
+    return how.runs->faults == FaultModel::byzantine;
+  });
+  bool needed = possible && !options.policy.empty();
+  for (RefoundedKeyspace& each : pooled) {
+    cluster::Spec& spec = each.row.spec;
+    if (!possible && (!each.configured || !spec.changes.empty())) {
+      return std::unexpected("keyspace '" + spec.name +
+                             "' was created or changed in a pool, and there can be none " +
+                             (config.zoo_cfg ? "with a zoo.cfg" : "beside a Byzantine protocol") +
+                             ". Restore the files one by one");
+    }
+    const bool grows = spec.replicas > members && possible && !each.row.pinned;
+    needed = needed || grows || !each.configured || !spec.changes.empty();
+    if (grows || !each.configured) continue;
+    if (spec.replicas > members && options.warn) {
+      options.warn("keyspace '" + spec.name + "' had " + std::to_string(spec.replicas) +
+                   " replicas, and no pool chooses its members. Add the others with `quorate member add`");
+    }
+    spec.replicas = members;
+  }
+  if (!needed) return {};
+  const Keyspace& timed = config.keyspaces.front();
+  refound_pool(
+      {.heartbeat = timed.heartbeat, .election_timeout = timed.election_timeout, .adapts = timed.far.adapts},
+      pooled, all.front(), options.policy);
+  return {};
 }
 
 }  // namespace
@@ -210,10 +241,21 @@ std::expected<runtime::Restored, std::string> restore_node(const Config& config,
 std::expected<bool, std::string> prepare_keyspace(const Config& config, const Keyspace& keyspace,
                                                   const std::string& backup, const RestoreOptions& options,
                                                   const std::string& path) {
-  const auto how = plan_restore(config, keyspace, backup, options);
+  auto how = plan_restore(config, keyspace, backup, options);
   if (!how) return std::unexpected(how.error());
+  models::etcd::Users users;
+  if (!keyspace.first_users.empty()) {
+    how->change = [&users, change = how->change](storage::Engine& engine) {
+      change(engine);
+      users.load(engine);
+    };
+  }
   if (const auto made = runtime::prepare_state(path, *how); !made) return std::unexpected(made.error());
-  return false;
+  if (users.untouched() || users.enabled()) return users.enabled();
+  return std::unexpected(
+      "the backup has users or roles, but logins are turned off in it, so the keyspace would be open to "
+      "anybody. Add "
+      "--open, and then run `quorate auth enable` at its port");
 }
 
 std::expected<runtime::Restored, std::string> restore_all(const Config& config,
@@ -240,34 +282,18 @@ std::expected<runtime::Restored, std::string> restore_all(const Config& config,
       auto how = plan_restore(config, *keyspace, each.file, its);
       if (!how) return std::unexpected(it + how.error());
       all.push_back(*std::move(how));
-      if (from_file && !grows_back(each, *keyspace, all.back(), config)) {
-        if (each.spec.replicas > config.members.size() && options.warn) {
-          options.warn(it + "it had " + std::to_string(each.spec.replicas) +
-                       " replicas, and this configuration fixes its members. Add the others with `quorate "
-                       "member add`");
-        }
-        continue;
-      }
+      if (all.back().stands_alone) continue;
       cluster::Spec spec = each.spec;
       spec.protocol = keyspace->protocol;
       spec.needs_states = keyspace->verifiable;
-      pooled.push_back({{.spec = std::move(spec), .from_file = from_file}, &all.back(), from_file});
+      const bool pinned = from_file && !is_movable(each, *keyspace, config);
+      pooled.push_back(
+          {{.spec = std::move(spec), .from_file = from_file, .pinned = pinned}, &all.back(), from_file});
     }
   }
   if (all.empty()) return std::unexpected("the backup has no keyspace");
-  if (config.zoo_cfg && !pooled.empty()) return std::unexpected("the servers of a zoo.cfg can be in no pool");
-  // A pool trusts its nodes, so there can be none beside a Byzantine protocol.
-  const auto trusts = [](const runtime::RestoreConfig& how) {
-    return how.runs->faults != FaultModel::byzantine;
-  };
-  const bool needs_pool = !std::ranges::all_of(pooled, &RefoundedKeyspace::configured);
-  if (needs_pool || (!pooled.empty() && std::ranges::all_of(all, trusts))) {
-    const Keyspace& timed = config.keyspaces.front();
-    refound_pool({.heartbeat = timed.heartbeat,
-                  .election_timeout = timed.election_timeout,
-                  .adapts = timed.far.adapts},
-                 pooled, all.front());
-  }
+  if (const auto founded = found_pool_if_needed(config, options, pooled, all); !founded)
+    return std::unexpected(founded.error());
   return runtime::restore_keyspaces(all);
 }
 

@@ -35,6 +35,7 @@ constexpr std::size_t upload_piece_bytes = 512U << 10U;
 void add_saved_settings(const toml::table& table, const std::string& prefix, quoratepb::PoolCreate& create) {
   for (const auto& [key, value] : table) {
     const std::string name = prefix + std::string(key.str());
+    if (name == "first_users") continue;  // they are part of the saved state
     if (const toml::table* inner = value.as_table()) {
       add_saved_settings(*inner, name + ".", create);
       continue;
@@ -124,6 +125,9 @@ void add_into_pool_options(CLI::App& app, IntoPoolOptions& options) {
   add("--port", options.port, "where every node serves it (from a directory: where it was)", "PORT")
       ->check(CLI::Range(1, 65535));
   add("--replicas", options.replicas, "how many nodes hold it", "N")->check(CLI::Range(1, 64));
+  app.add_flag("--open", options.open, "give it no login, although the pool has one")
+      ->needs(chosen)
+      ->group(group);
   add("--set", options.settings, "a key of [[keyspace]], such as quota=1GiB; repeatable", "KEY=VALUE")
       ->allow_extra_args(false)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
@@ -154,6 +158,7 @@ int restore_into_pool(const Command& command, const CLI::App& app, const Restore
   if (options.port != 0) create.set_port(options.port);
   if (options.replicas != 0) create.set_replicas(options.replicas);
   for (const std::string& setting : options.settings) create.add_settings(setting);
+  create.set_open(options.open);
   if (create.name().empty()) throw Failure{kBadArguments, "the file names no keyspace: add --as NAME"};
   if (create.port() == 0)
     throw Failure{kBadArguments, "add --port, where the nodes are to serve the keyspace"};
@@ -173,9 +178,15 @@ int restore_into_pool(const Command& command, const CLI::App& app, const Restore
   const PoolRestore done =
       upload_and_wait(node, path, request.size(), expect(node.call(begin_restore_rpc, request)));
   for (const std::string& warning : done.warnings()) print_warning(warning);
+  // The password is told before the wait, which may fail. Scripts read it from the JSON.
+  if (command.format() != Format::json && !done.login().empty()) {
+    print(done.login() + "\n" + (done.password().empty() ? "" : "password " + done.password() + "\n"));
+    flush();
+  }
 
   const PoolState pool = await_pool(command, create.name(), &replicas_to_come, std::nullopt);
-  const quoratepb::PoolKeyspace& keyspace = pool.keyspaces(0);
+  quoratepb::PoolKeyspace keyspace = pool.keyspaces(0);
+  keyspace.set_password(done.password());
   print(command.format() == Format::json
             ? json(keyspace) + "\n"
             : fmt::format("Keyspace {} restored from {}\nendpoints {}\n", keyspace.name(), path,

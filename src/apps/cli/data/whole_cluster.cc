@@ -11,6 +11,7 @@
 
 #include "api/proto/backup.pb.h"
 #include "cli/cluster/pool.h"
+#include "cluster/policy.h"
 #include "command/new_file.h"
 #include "command/operator.h"
 #include "command/text/text.h"
@@ -67,6 +68,18 @@ PoolState keyspaces_to_save(const Reached& guard, bool without_quorum) {
     auto list = guard.client->call(rpc, request);
     if (list || list.error().code != client::Code::unavailable || --left == 0) return expect(std::move(list));
   }
+}
+
+// Empty if no operator has set a policy. A way of admission that this release does not know admits nobody.
+std::string stored_policy_of(const quoratepb::PoolRules& rules) {
+  using cluster::Admits;
+  const bool by_certificate = rules.admits().empty() || rules.admits() == "certificate";
+  const cluster::Policy policy{by_certificate              ? Admits::certificate
+                               : rules.admits() == "token" ? Admits::token
+                                                           : Admits::nobody,
+                               {rules.names().begin(), rules.names().end()},
+                               {rules.revoked().begin(), rules.revoked().end()}};
+  return policy == cluster::Policy() ? "" : cluster::stored_form(policy);
 }
 
 }  // namespace
@@ -169,12 +182,15 @@ int restore_cluster(const Command& /*command*/, const RestoreOptions& options) {
          each.from_file(),
          options.path + "/" + each.name() + ".db",
          each.pinned()});
+    saved.back().spec.changes = {each.changes().begin(), each.changes().end()};
     const backup::Status status = verified_status(saved.back().file);
     if (!status.flaw.empty() || !status.sealed) throw Failure{kIo, saved.back().file + " is not whole"};
     warn_if_behind(saved.back().file, status.kind.label);
   }
   const server::OwnerKeeper owner(config.data, config.log_directory);
-  const auto done = server::restore_all(config, saved, options_with_progress(options));
+  server::RestoreOptions how = options_with_progress(options);
+  how.policy = stored_policy_of(list.policy().set());
+  const auto done = server::restore_all(config, saved, how);
   if (!done) throw Failure{kError, done.error()};
   if (const auto missing = server::unrestored(config); !missing.empty()) print_warning(missing);
   print(fmt::format("Restored {} keyspaces to {}, as member {} of cluster {}\n", saved.size(), config.data,

@@ -73,8 +73,8 @@ bool Walker::is_covered(const Listing& listing) const {
   const auto missing = std::ranges::count_if(site_->charter.members, [&](NodeId member) {
     return site_->charter.places(member) && !among(listing.whole, member);
   });
-  // Unless W is configured, a member that is cut off from all others may have acknowledged writes.
-  const std::uint32_t least_copies = std::max(site_->settings.quorum.w, 1U);
+  // In a ring that stays writable, a member that is cut off from all others may have acknowledged writes.
+  const std::uint32_t least_copies = site_->takes_fewer() ? 1 : site_->quorum({}).w;
   if (listing.page.complete && std::cmp_greater_equal(missing, least_copies)) return false;
   return listing.version == site_->charter.version;
 }

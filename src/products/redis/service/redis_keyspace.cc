@@ -50,6 +50,7 @@ class RedisKeyspace final : public Service {
         listeners_(served) {
     hooks.metrics = [this](std::string& out) { write_metrics(out); };
     hooks.refusals.no_login.message = "this keyspace needs its password: --user default:PASSWORD";
+    hooks.refusals.wrong_login.message = "WRONGPASS: this keyspace refuses the login";
     listeners_.admin().hooks = std::move(hooks);
   }
 

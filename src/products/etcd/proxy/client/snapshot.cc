@@ -1,6 +1,7 @@
 #include "etcd/proxy/client/snapshot.h"
 
 #include "api/proto/signed.pb.h"
+#include "backup/label.h"
 #include "etcd/api/maintenance.h"
 #include "etcd/proxy/client/administration.h"
 
@@ -36,6 +37,14 @@ void Snapshot::fetch(const Told& done) {
          if (!agreed->status.ok()) return done(std::unexpected(agreed->status));
          quoratepb::SnapshotPartResponse part;
          part.ParseFromString(agreed->body);
+         // The nodes leave the label out, because their parts must be alike. They do not tell their protocol.
+         if (parts_ == 1 && part.blob().size() >= backup::label_offset + backup::label_bytes) {
+           const backup::Label label{.model = "etcd",
+                                     .cluster = ClusterId(last_.header().cluster_id()),
+                                     .position = static_cast<std::uint64_t>(last_.header().revision()),
+                                     .time = backup::unix_seconds()};
+           part.mutable_blob()->replace(backup::label_offset, backup::label_bytes, backup::encode(label));
+         }
          hash_.add(part.blob());
          last_.set_remaining_bytes(part.remaining_bytes());
          last_.set_blob(std::move(*part.mutable_blob()));
