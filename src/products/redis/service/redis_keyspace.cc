@@ -53,6 +53,7 @@ class RedisKeyspace final : public Service {
     hooks.metrics = [this](std::string& out) { write_metrics(out); };
     hooks.cut_off = [this] { send_waiting_clients_away(); };
     hooks.refusals.no_login.message = "this keyspace needs its password: --user default:PASSWORD";
+    hooks.refusals.wrong_login.message = "WRONGPASS: this keyspace refuses the login";
     listeners_.admin().hooks = std::move(hooks);
   }
 
