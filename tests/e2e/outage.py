@@ -1,4 +1,5 @@
 """Helpers of the tests of recovery: clusters of any model that lose nodes, and one client for every model."""
+import base64
 import hashlib
 import http.client
 import json
@@ -21,6 +22,7 @@ from resp import Client
 AWAY = (OSError, http.client.HTTPException, ValueError)
 LONG = 120
 PAYER = Wallet('payer')
+SUPER_DIGEST = 'super:' + base64.b64encode(hashlib.sha1(b'super:secret').digest()).decode()
 
 
 def quorate(*words: object, given: str = '', fails: bool = False) -> str:
@@ -179,7 +181,9 @@ class Site:
                 f'[[keyspace]]\nname = "default"\nmodel = "{self.kind.model}"\nprotocol = "{self.kind.protocol}"\n'
                 f'listen = "{node.host}:{self.port}"\n{PATIENT}{self.settings}\n')
         if self.kind.model == 'ethereum':
-            text += f'[keyspace.ethereum]\ngenesis = "{self.folder}/genesis.json"\n'
+            text += f'[keyspace.ethereum]\ngenesis = "{self.folder}/genesis.json"\nadmin_token = "secret"\n'
+        if self.kind.model == 'zookeeper':
+            text += f'[keyspace.zookeeper]\nsuper_digest = "{SUPER_DIGEST}"\n'
         if self.kind.protocol == 'pow' and number == 1:
             text += f'miner = "{PAYER.address}"\nhash_rate = 1000\n'
         elif self.kind.is_chain and self.kind.protocol != 'pow' and not join:
@@ -203,8 +207,9 @@ class Site:
         return Store(model or self.kind.model, node.host, port or self.port)
 
     def ask(self, node: Node, *words: str) -> str:
-        """Repeats a verb until the cluster takes it."""
-        at = ('--endpoints', f'{node.host}:{self.port}', '--command-timeout', '30s')
+        """Repeats a verb, as the operator, until the cluster takes it."""
+        login = ('--user', 'super:secret') if self.kind.model in ('zookeeper', 'ethereum') else ()
+        at = ('--endpoints', f'{node.host}:{self.port}', '--command-timeout', '30s', *login)
         return str(wait_for(' '.join(words), lambda: [quorate(*words, *at)], LONG, every=0.2)[0])
 
     def lose(self, *nodes: Node) -> None:

@@ -9,7 +9,7 @@ quorate_library(verbs
     ${SOURCES}/products/redis/verbs/redis_snapshot.cc ${SOURCES}/products/redis/verbs/redis_session.cc
     ${SOURCES}/host/command/snapshot_files.cc ${SOURCES}/host/command/progress.cc data/into_pool.cc data/save.cc data/whole_cluster.cc
     dev/dev_plan.cc dev/place.cc
-    doctor/doctor.cc
+    doctor/doctor.cc recover/offline_backup.cc
     ${SOURCES}/host/command/help/advice.cc ${SOURCES}/host/command/help/completion.cc ${SOURCES}/host/command/help/described.cc ${SOURCES}/host/command/help/help.cc ${SOURCES}/host/command/help/suggest.cc
     ${SOURCES}/products/etcd/verbs/kv/kv.cc ${SOURCES}/products/etcd/verbs/kv/kv_options.cc ${SOURCES}/products/etcd/verbs/kv/lease.cc ${SOURCES}/products/etcd/verbs/kv/txn.cc ${SOURCES}/products/etcd/verbs/kv/txn_parser.cc ${SOURCES}/products/etcd/verbs/kv/watch.cc
     ${SOURCES}/products/ethereum/verbs/development.cc ${SOURCES}/products/ethereum/verbs/ledger.cc ${SOURCES}/products/ethereum/verbs/nodes.cc ${SOURCES}/products/ethereum/verbs/staking.cc ${SOURCES}/products/ethereum/verbs/status.cc ${SOURCES}/products/ethereum/verbs/swapping.cc dev/http_probe.cc
@@ -20,7 +20,7 @@ quorate_library(verbs
     ${SOURCES}/products/etcd/verbs/shard/across.cc ${SOURCES}/products/etcd/verbs/shard/shard.cc
     ${SOURCES}/host/command/text/printers.cc ${SOURCES}/host/command/text/text.cc ${SOURCES}/host/command/text/words.cc
     ${SOURCES}/products/etcd/verbs/users/role.cc ${SOURCES}/products/etcd/verbs/users/user.cc
-  DEPENDS quorate_client quorate_mirror quorate_proxy quorate_server quorate_takeover quorate_tls boost_json fmt::fmt CLI11::CLI11 OpenSSL::Crypto)
+  DEPENDS quorate_client quorate_mirror quorate_proxy quorate_recovery quorate_server quorate_takeover quorate_tls boost_json fmt::fmt CLI11::CLI11 OpenSSL::Crypto)
 target_link_libraries(quorate_verbs PUBLIC quorate_consul_checks quorate_consul_files)
 quorate_seldom_runs(quorate_verbs)
 # The verbs that read the data directories of stopped nodes.

@@ -19,8 +19,6 @@
 #include "server/logless.h"
 #include "server/models.h"
 #include "server/pool/refounding.h"
-#include "storage/posix_disk.h"
-#include "storage/wal.h"
 
 namespace quorate::recovery {
 namespace {
@@ -28,16 +26,6 @@ namespace {
 bool has_no_log_of_members(const Salvaged& keyspace) {
   const server::Logless* logless = server::find_logless(keyspace.protocol);
   return logless != nullptr && logless->members == nullptr;
-}
-
-// What a restore writes beside the states, for a node none of whose keyspaces has a replicated log.
-void begin_without_logs(const runtime::RestoreConfig& node, const Location& built) {
-  const auto log_disk = or_throw(storage::open_directory(built.log_path()));
-  const auto log = or_throw(
-      storage::Wal::open(*log_disk, {node.segment_bytes, node.identity.cluster, node.identity.node}));
-  for (const auto& [group, writes] : node.groups) log.wal->append(group, writes);
-  or_throw(log.wal->sync());
-  or_throw(runtime::save_identity(*or_throw(storage::open_directory(built.data)), node.identity));
 }
 
 }  // namespace
@@ -266,7 +254,8 @@ runtime::RestoreConfig NewCluster::restore_of(const Kept& keyspace, const Locati
   if (const server::Logless* logless = server::find_logless(data.protocol)) {
     how.runs = registry::for_directory();
     how.runs->name = logless->name;
-    if (logless->members != nullptr) how.model = logless->members;
+    how.stands_alone = logless->members == nullptr;
+    if (!how.stands_alone) how.model = logless->members;
     how.fill = [](storage::Engine& /*log of members*/) { return runtime::Restored{Index(1)}; };
     how.fill_companion = copy_into;
     return how;
@@ -307,51 +296,35 @@ void NewCluster::write_seed(cluster::Delta charter, ClusterId cluster, const Loc
 
 void NewCluster::carry_out() {
   const Location built = begin_exchange(request_.node);
-  std::vector<runtime::RestoreConfig> logs;
-  logs.reserve(kept_.size());  // `pooled` points into it
+  std::vector<runtime::RestoreConfig> all;
+  all.reserve(kept_.size());  // `pooled` points into it
   std::vector<server::RefoundedKeyspace> pooled;
-  std::map<KeyspaceId, std::vector<Write>> chains;
   for (const Kept& keyspace : kept_) {
-    if (has_no_log_of_members(keyspace.data)) {
-      chains[node::keyspace_id(keyspace.data.name)] = records_of(keyspace);
-      continue;
-    }
-    logs.push_back(restore_of(keyspace, built));
+    all.push_back(restore_of(keyspace, built));
+    if (all.back().stands_alone)
+      all.front().groups[node::keyspace_id(keyspace.data.name)] = records_of(keyspace);
     if (keyspace.data.row == nullptr) continue;
-    pooled.push_back({*keyspace.data.row, &logs.back(), keyspace.configured});
+    pooled.push_back({*keyspace.data.row, &all.back(), keyspace.configured});
     pooled.back().row.spec.protocol = keyspace.data.protocol;
   }
-  runtime::RestoreConfig only_chains = restore_of(kept_.front(), built);
-  runtime::RestoreConfig& first = logs.empty() ? only_chains : logs.front();
-  first.groups = std::move(chains);
-  if (logs.empty()) {
-    begin_without_logs(first, built);
-  } else if (survivors_->atlas().version() == 0) {
-    or_throw(runtime::restore_keyspaces(logs));
-  } else {
-    const cluster::Atlas& old = survivors_->atlas();
+  const cluster::Atlas& old = survivors_->atlas();
+  if (old.version() != 0) {
     const cluster::KeyspaceRow* directory = old.keyspace(cluster::directory_serial);
-    cluster::Delta charter =
-        server::refound_pool(old.head(), pooled, first, directory != nullptr ? directory->spec.settings : "");
-    write_seed(std::move(charter), or_throw(runtime::restore_keyspaces(logs)).cluster, built);
+    const std::string policy = directory != nullptr ? directory->spec.settings : "";
+    cluster::Delta charter = server::refound_pool(old.head(), pooled, all.front(), policy);
+    write_seed(std::move(charter), or_throw(runtime::restore_keyspaces(all)).cluster, built);
+  } else {
+    or_throw(runtime::restore_keyspaces(all));
   }
   for (const Kept& keyspace : kept_) {
     if (!keyspace.configured) continue;
     const std::string state = built.data + "/state/" + keyspace.data.name;
-    if (has_no_log_of_members(keyspace.data)) {
-      storage::RocksHome home(state);
-      const auto engine = or_throw(home.open_live());
-      or_throw(restore_of(keyspace, built).fill_companion(*engine));
-      or_throw(engine->flush());
-      or_throw(storage::sync_directory_at(built.data + "/state"));
-    }
     if (!runtime::note_model(state, keyspace.data.model))
       throw std::runtime_error(state + " can not be written");
     if (keyspace.restart.file.empty()) continue;
-    or_throw(runtime::write_private(built.data, ("/" + restart_file(keyspace.data.name)).c_str(),
-                                    keyspace.restart.file));
+    const std::string file = "/" + restart_file(keyspace.data.name);
+    or_throw(runtime::write_private(built.data, file.c_str(), keyspace.restart.file));
   }
-  or_throw(storage::sync_directory_at(built.data));
   commit_exchange(request_.node);
 }
 

@@ -4,6 +4,7 @@
 #include "cli/data/into_pool.h"
 #include "cli/data/save.h"
 #include "cli/data/whole_cluster.h"
+#include "cli/recover/offline_backup.h"
 #include "command/snapshot_files.h"
 #include "command/verbs.h"
 #include "server/models.h"
@@ -30,6 +31,7 @@ EXAMPLES
   quorate snapshot save backup.db
   quorate snapshot save backup.db --endpoints 10.0.0.2:6379   the keyspace at that port
   quorate snapshot save --all backup                          every keyspace; restore takes the directory
+  quorate snapshot save backup.db --data-dir /var/lib/quorate from a stopped node; may be behind
   quorate snapshot status backup.db -w table
   quorate snapshot restore backup.db --into-pool --as yesterday --port 2390
   quorate snapshot restore backup.db --config node1.toml      then: quorate serve --config node1.toml
@@ -40,7 +42,9 @@ EXAMPLES
   std::string& path = saving.path;
   bool all = false;
   std::vector<std::string> logins;
+  OfflineBackupOptions offline;
   auto& save_app = command.sub("save", "Save a snapshot.", [&] {
+    if (offline.chosen()) return save_from_directories(command, path, all, offline);
     return all ? save_cluster(command, saving, logins) : save_snapshot(command, saving);
   });
   save_app.add_flag("--without-quorum", saving.without_quorum, "take what one node has, which may be behind");
@@ -57,6 +61,7 @@ EXAMPLES
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
       ->needs(of_all)
       ->type_name("NAME=USER:PASSWORD");
+  add_offline_backup_options(save_app, offline);
   save_app.add_option("path", path, "the file to write")->required();
   RestoreOptions options;
   CLI::App* restore_app = nullptr;

@@ -98,14 +98,36 @@ PoolState saved_keyspaces(const std::string& directory, bool may_be_incomplete) 
   return list;
 }
 
-// The list comes last: a directory that has cluster.json is whole.
-int save_cluster(const Command& command, const SaveOptions& options, const std::vector<std::string>& logins) {
-  const std::string& directory = options.path;
+void make_backup_directory(const std::string& directory) {
   std::error_code error;
   std::filesystem::create_directories(directory, error);
   if (error || !std::filesystem::is_empty(directory, error))
     throw Failure{kIo,
                   directory + ": " + (error ? error.message() : "it is not empty; name a new directory")};
+}
+
+// The list comes last: a directory that has cluster.json is whole.
+int finish_backup_directory(const std::string& directory, const PoolState& list,
+                            const std::vector<std::string>& failed) {
+  if (failed.empty() || !list.keyspaces().empty()) {
+    NewFile file(directory + "/" + (failed.empty() ? complete_list : incomplete_list));
+    file.write(json(list) + "\n");
+    file.publish();
+  }
+  if (!failed.empty()) {
+    throw Failure{
+        kError,
+        fmt::format("the backup is not whole. {} of {} keyspaces are saved in {}, and these are not: {}",
+                    list.keyspaces_size(), static_cast<std::size_t>(list.keyspaces_size()) + failed.size(),
+                    directory, fmt::join(failed, ", "))};
+  }
+  print(fmt::format("{} keyspaces saved in {}\n", list.keyspaces_size(), directory));
+  return kOk;
+}
+
+int save_cluster(const Command& command, const SaveOptions& options, const std::vector<std::string>& logins) {
+  const std::string& directory = options.path;
+  make_backup_directory(directory);
   if (!options.model.empty()) command.prefer(command.endpoints_of(options.model));
   Reached guard = reach_pool(command);
   client::Options connection = operator_options(guard, options.token);
@@ -141,19 +163,7 @@ int save_cluster(const Command& command, const SaveOptions& options, const std::
       listed.set_protocol(kind->label->protocol);
     }
   }
-  if (failed.empty() || !list.keyspaces().empty()) {
-    NewFile file(directory + "/" + (failed.empty() ? complete_list : incomplete_list));
-    file.write(json(list) + "\n");
-    file.publish();
-  }
-  if (!failed.empty()) {
-    throw Failure{
-        kError,
-        fmt::format("the backup is not whole. {} of {} keyspaces are saved in {}, and these are not: {}",
-                    list.keyspaces_size(), all.keyspaces_size(), directory, fmt::join(failed, ", "))};
-  }
-  print(fmt::format("{} keyspaces saved in {}\n", list.keyspaces_size(), directory));
-  return kOk;
+  return finish_backup_directory(directory, list, failed);
 }
 
 int restore_cluster(const Command& /*command*/, const RestoreOptions& options) {

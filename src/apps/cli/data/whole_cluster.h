@@ -16,6 +16,12 @@ namespace quorate::cli {
 int save_cluster(const Command& command, const SaveOptions& options, const std::vector<std::string>& logins);
 int restore_cluster(const Command& command, const RestoreOptions& options);
 
+// Makes the directory of a backup, which must be new or empty. Throws Failure.
+void make_backup_directory(const std::string& directory);
+// Writes the list of the saved keyspaces, and tells the outcome. Throws Failure if any has `failed`.
+int finish_backup_directory(const std::string& directory, const quoratepb::PoolSurveyResponse& list,
+                            const std::vector<std::string>& failed);
+
 // The keyspaces that were saved in the directory. Throws Failure.
 [[nodiscard]] quoratepb::PoolSurveyResponse saved_keyspaces(const std::string& directory,
                                                             bool may_be_incomplete);

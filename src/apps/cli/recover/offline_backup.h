@@ -15,7 +15,10 @@ struct OfflineBackupOptions {
   std::string keyspace;
   bool log_is_lost = false;
 
-  [[nodiscard]] bool chosen() const { return !directories.empty() || !config.empty(); }
+  [[nodiscard]] bool chosen() const {
+    return !directories.empty() || !config.empty() || !log_directory.empty() || !keyspace.empty() ||
+           log_is_lost;
+  }
 };
 
 void add_offline_backup_options(CLI::App& app, OfflineBackupOptions& options);
