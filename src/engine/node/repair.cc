@@ -90,9 +90,12 @@ std::expected<Store::Beginnings, std::string> beginnings(const Config& config, S
 // pool has none of these.
 std::optional<Store::Beginnings> beginnings_without_records(const Config& config, Store& store) {
   const auto held = store.states_held();
-  const auto is_pool = [&](const GroupConfig& group) { return group.name == config.recall.group; };
+  // The server's group "/space" only watches the disk, and never writes a record.
+  const auto has_no_records = [&](const GroupConfig& group) {
+    return group.name == config.recall.group || group.name == "/space";
+  };
   if (!held || held->empty() || held->size() != config.keyspaces.size() ||
-      !std::ranges::all_of(config.groups, is_pool))
+      !std::ranges::all_of(config.groups, has_no_records))
     return std::nullopt;
   Store::Beginnings all;
   for (const auto& keyspace : config.keyspaces) {
