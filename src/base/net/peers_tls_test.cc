@@ -148,6 +148,62 @@ TEST_F(PeersTls, ANodeOfAnotherAuthorityIsTurnedAwayAndBothSayWhy) {
   EXPECT_FALSE(a.inbox.connected);
 }
 
+TEST_F(PeersTls, AClientsCertificatePassesNeitherAsAMemberNorAsANewNode) {
+  Node& a = node(1, authority.issue("a"), authority);
+  a.peers.set_peers({{NodeId(2), {"https://127.0.0.1:1"}}});
+  Node& member = node(2, authority.issue("app", {.cn = "app", .names = "DNS:app"}), authority);
+  Node& guest = node(3, authority.issue("tool", {.cn = "tool", .usage = "clientAuth"}), authority);
+  member.peers.set_peers({{NodeId(1), {a.url}}});
+  guest.peers.set_peers({{NodeId(1), {a.url}}});
+  EXPECT_TRUE(logged("the certificate 'app' is not a node's: its subjectAltName"));
+  EXPECT_TRUE(logged("the certificate 'tool' is not a node's: its extendedKeyUsage"));
+  EXPECT_FALSE(a.inbox.connected);
+}
+
+TEST_F(PeersTls, MembersThatDialWithASecondCertificateAreKnownByTheirKeys) {
+  const auto to_dial = authority.issue("dial", {.cn = "dial", .names = "", .usage = "clientAuth"});
+  for (const std::uint64_t id : {1U, 2U}) {
+    auto own = config(id);
+    own.key = crypto::Key::from_seed(crypto::random_seed());
+    own.accept_tls = context_of(tls::Side::server, authority.issue("node" + std::to_string(id)), authority);
+    own.dial_tls = context_of(tls::Side::client, to_dial, authority);
+    nodes.push_back(std::make_unique<Node>(context, own, true));
+  }
+  nodes[0]->peers.set_peers({{NodeId(2), {nodes[1]->url}}});
+  nodes[1]->peers.set_peers({{NodeId(1), {nodes[0]->url}}});
+  EXPECT_TRUE(until([&] { return nodes[0]->inbox.connected && nodes[1]->inbox.connected; }));
+}
+
+TEST_F(PeersTls, ANodeThatNobodyKnowsMustComeFromTheHostInItsCertificate) {
+  Node& a = node(1, authority.issue("a"), authority);
+  const auto guest = [&](std::uint64_t id, const std::string& kind, const std::string& host) {
+    const auto files = authority.issue(host, {.cn = host, .names = kind + ":" + host});
+    auto own = config(id);
+    own.peer_urls = {"https://" + host + ":1"};  // nobody dials it
+    own.dial_tls = context_of(tls::Side::client, files, authority);
+    nodes.emplace_back(std::make_unique<Node>(context, own, false))->peers.set_peers({{NodeId(1), {a.url}}});
+  };
+  guest(2, "IP", "192.0.2.1");
+  EXPECT_TRUE(logged("it is for the host 192.0.2.1, and the connection comes from elsewhere"));
+  EXPECT_FALSE(a.inbox.connected);
+  guest(3, "DNS", "localhost");
+  EXPECT_TRUE(until([&] { return a.inbox.connected; }));
+}
+
+TEST_F(PeersTls, AScreenThatChangesItsMindClosesOpenLinks) {
+  Node& a = node(1, authority.issue("a"), authority);
+  Node& b = node(2, authority.issue("b"), authority);
+  a.peers.set_peers({{NodeId(2), {b.url}}});
+  b.peers.set_peers({{NodeId(1), {a.url}}});
+  ASSERT_TRUE(until([&] { return a.peers.visitors().size() == 2; }));
+  a.peers.screen_with([](const Visitor& visitor) -> std::expected<Trust, std::string> {
+    return std::unexpected(visitor.certificate->common_name() + " is revoked");
+  });
+  EXPECT_TRUE(a.peers.check_keys());
+  EXPECT_TRUE(logged("peers: refused 127.0.0.1"));
+  EXPECT_FALSE(a.inbox.connected);
+}
+
 TEST_F(PeersTls, AServerOfAnotherAuthorityIsNotTrusted) {
   Node& a = node(1, stranger.issue("a"), authority);
   Node& b = node(2, authority.issue("b"), authority);
