@@ -1,7 +1,10 @@
 #include "cluster/directory.h"
 
+#include <algorithm>
+
 #include "cluster/policy.h"
 #include "cluster/rules.h"
+#include "cluster/traits.h"
 #include "core/codec.h"
 #include "crypto/sha256.h"
 
@@ -72,10 +75,12 @@ void Directory::remember(std::uint64_t request, const Answer& answer, storage::T
   if (asked_.size() > answers_kept) answers_.erase(asked_.extract(asked_.begin()).mapped());
 }
 
-std::vector<std::string> Directory::abilities() const { return {policy_ability}; }
+std::vector<std::string> Directory::abilities() const { return {live_settings_ability, policy_ability}; }
 
 std::vector<std::string> Directory::relies_on() const {
   std::vector<std::string> used;
+  const auto has_changes = [](const auto& each) { return !each.second.spec.changes.empty(); };
+  if (std::ranges::any_of(atlas_.keyspaces(), has_changes)) used.emplace_back(live_settings_ability);
   if (has_stored_policy(atlas_)) used.emplace_back(policy_ability);
   return used;
 }

@@ -51,6 +51,7 @@ class Pool final : public node::Group, private node::Seating {
   void change(Change change, Done done);  // the atlas shows it when it is done
   void survey(Survey::Surveyed done) { survey_.ask(std::move(done)); }
   void route(Router::Route route, Router::Routed done);
+  void replace_file(const Adopt& file);  // this node has read a keyspace of its configuration again
   // What this node tells the pool of itself. At first that is Config::machine.
   [[nodiscard]] const Machine& machine() const { return machine_; }
   void describe_as(Machine machine) { machine_ = std::move(machine); }

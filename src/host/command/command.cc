@@ -14,6 +14,7 @@
 #include "command/help/help.h"
 #include "command/help/suggest.h"
 #include "command/text/text.h"
+#include "core/go_duration.h"
 #include "server/server.h"
 
 namespace quorate::cli {
@@ -28,7 +29,9 @@ ENDPOINTS
 
 ENVIRONMENT
   Each common option has a variable: QUORATE_CACERT, else ETCDCTL_CACERT, for --cacert.
-  NO_COLOR turns colours off.
+  NO_COLOR turns colours off.)";
+
+constexpr const char* kCommonExitStatus = R"(
 
 EXIT STATUS
   0 done; 1 the cluster refused or was not reached; 3 invalid standard input;
@@ -65,7 +68,7 @@ std::string usage_error(const CLI::App& app, const CLI::ParseError& error) {
 
 Command::Command(const std::string& name, const std::string& summary, const std::string& notes)
     : app_(summary, "quorate " + name) {
-  app_.footer(notes + "\n" + kCommonNotes);
+  app_.footer(notes + "\n" + kCommonNotes + (notes.contains("EXIT STATUS") ? "" : kCommonExitStatus));
   app_.formatter(std::make_shared<HelpPage>());
   app_.fallthrough();
   define_globals();
@@ -193,7 +196,9 @@ int Command::run(std::vector<std::string> args, Action action) {
     return kBadArguments;
   } catch (const Failure& failure) {
     std::fflush(stdout);
-    if (!failure.text.empty()) print_error(failure.text + advice_on(failure.text));
+    if (!failure.text.empty())
+      print_error(failure.text + advice_on(failure.text) +
+                  (failure_note_.empty() ? "" : "\n" + failure_note_));
     return failure.code;
   }
 }
@@ -234,17 +239,13 @@ void print_warning(std::string_view text) {
 std::chrono::nanoseconds parse_duration(const std::string& text) {
   double value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  const std::string_view unit(end, static_cast<std::size_t>(text.data() + text.size() - end));
-  const double scale = unit.empty() || unit == "s" ? 1
-                       : unit == "ms"              ? 1e-3
-                       : unit == "us"              ? 1e-6
-                       : unit == "m"               ? 60
-                       : unit == "h"               ? 3600
-                                                   : 0;
-  if (error != std::errc() || scale == 0 || value < 0) {
-    throw Failure{kBadArguments, "bad duration \"" + text + "\": expecting a number with us, ms, s, m or h"};
+  const bool seconds = error == std::errc() && end == text.data() + text.size();  // a number without a unit
+  const auto duration = parse_go_duration(seconds ? fmt::format("{:.9f}s", value) : text);
+  if (!duration) {
+    throw Failure{kBadArguments,
+                  "bad duration \"" + text + "\": expecting a number with us, ms, s, m or h, such as 1m30s"};
   }
-  return std::chrono::duration_cast<std::chrono::nanoseconds>(std::chrono::duration<double>(value * scale));
+  return *duration;
 }
 
 std::int64_t parse_lease(const std::string& text) {

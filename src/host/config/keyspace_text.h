@@ -26,6 +26,11 @@ namespace quorate::server {
 // A keyspace with TLS that a pool has told of gets this node's certificate for clients, if it has one.
 void show_own_certificate(Keyspace& keyspace, const Config& node);
 
+// For changed_settings.h: every setting that the keyspace runs with, and a text with one more KEY=VALUE.
+[[nodiscard]] std::string whole_text_of(const Keyspace& keyspace);
+[[nodiscard]] std::expected<std::string, std::string> with_setting(const std::string& text,
+                                                                   const std::string& setting);
+
 struct KeyspaceText {
   std::string name;
   std::string model;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <iostream>
+#include <map>
 #include <memory>
 
 #include <fmt/format.h>
@@ -70,7 +71,7 @@ void confirm_drop(const std::string& name) {
 }
 
 int drop_keyspace(const Command& command, const std::string& name, bool sure) {
-  const auto pool = look_at_pool(*command.connect(), name);
+  const auto pool = look_at_pool(*connect_to_pool(command), name);
   // The server tells why any other can not be dropped.
   const bool refused = pool && (pool->keyspaces().empty() || pool->keyspaces(0).from_file());
   if (!sure && !refused) confirm_drop(name);
@@ -159,6 +160,10 @@ std::string describe_pool_keyspace(const PoolState& pool, const PoolKeyspace& ke
   out += fmt::format("replicas {} ({})\nendpoints {}\n", fmt::join(places_of(pool, keyspace), ", "),
                      keyspace.pinned() ? "pinned" : fmt::format("{} wanted", keyspace.wanted_replicas()),
                      fmt::join(keyspace.addresses(), ","));
+  for (const auto& [key, value] :
+       std::map<std::string, std::string>(keyspace.changes().begin(), keyspace.changes().end()))
+    out += fmt::format("changed {}={}\n", key, value);
+  for (const auto& [node, why] : keyspace.failures()) out += fmt::format("not served by {}: {}\n", node, why);
   if (!keyspace.settings().empty()) out += "\n" + keyspace.settings() + "\n";
   return out;
 }

@@ -3,20 +3,23 @@
 
 #include <boost/asio/io_context.hpp>
 
+#include "admin/pool_admin.h"
 #include "cluster/pool.h"
 #include "config/config.h"
-#include "etcd/api/pool_admin.h"
 #include "runtime/node.h"
 
 namespace quorate::server {
 
-class Admin final : public api::etcd::PoolAdmin {
+class Admin final : public admin::PoolAdmin {
  public:
   Admin(runtime::Node& node, cluster::Pool& pool, const Config& config)
       : node_(node), io_(node.context()), pool_(pool), config_(config) {}
 
   void survey(const quoratepb::PoolSurveyRequest& request, Surveyed done) override;
   void change(const quoratepb::PoolChangeRequest& request, Changed done) override;
+  // Checks a new keyspace as change() does, and returns the command that would create it.
+  [[nodiscard]] std::expected<cluster::Change, std::string> creation(
+      const quoratepb::PoolCreate& asked, quoratepb::PoolChangeResponse& response) const;
 
  private:
   using Asked = std::expected<cluster::Change, std::string>;

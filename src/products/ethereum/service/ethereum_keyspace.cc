@@ -6,10 +6,8 @@
 #include "ethereum/api/sequencer.h"
 #include "ethereum/service/ethereum_config.h"
 #include "ethereum/service/front.h"
-#include "replica/state_inspection.h"
-#include "server/far/far_keyspace.h"
-#include "server/metrics.h"
-#include "server/proof/pages.h"
+#include "server/logless.h"
+#include "server/space_watch.h"
 
 namespace quorate::server {
 namespace {
@@ -52,28 +50,22 @@ class EthereumKeyspace final : public Service, private rpc::Backend {
                       served_.keyspace.propose(std::move(command), std::move(done));
                     }},
                    intake_, served.config.name),
-        front_(served.premises(),
-               {.backend = *this,
-                .trouble = [this] { return served_.keyspace.leader().none() ? "no leader" : obstacle(); },
-                .metrics = [this](std::string& out) { write_member_metrics(out, served_, leader_changes_); },
-                .page =
-                    [this](http::Exchange& exchange) {
-                      return serve_log_page(served_.keyspace, exchange) ||
-                             serve_place_page(served_.keyspace, exchange);
-                    },
-                .news = [this] { sequencer_.propose(); }}) {}
-  ~EthereumKeyspace() override { served_.keyspace.on_leader_changed(nullptr); }
+        front_(served.premises(), {.backend = *this,
+                                   .obstacle = [this] { return obstacle(); },
+                                   .news = [this] { sequencer_.propose(); }}) {}
 
   std::expected<void, std::string> listen() override {
     auto own = own_genesis(served_.config);
     if (!own) return std::unexpected("keyspace '" + served_.config.name + "': " + own.error());
     genesis_ = *std::move(own);
-    front_.listeners().show(ledger_subject(model_));
+    front_.listeners().show(ledger_subject(served_.config, model_, [this](dashboard::Replica& replica) {
+      replica.bytes = served_.keyspace.engine().bytes_in_use();
+      replica.quota = served_.config.quota;
+    }));
     return front_.listen();
   }
 
   void start(std::function<void()> ready) override {
-    served_.keyspace.on_leader_changed([this] { ++leader_changes_; });
     sequencer_.start(std::exchange(genesis_, std::nullopt));
     front_.listeners().await_leader(std::move(ready));
   }
@@ -90,7 +82,10 @@ class EthereumKeyspace final : public Service, private rpc::Backend {
   models::ethereum::Intake& intake() override { return intake_; }
   std::string obstacle() const override { return sequencer_.obstacle(); }
   std::uint64_t next_timestamp() const override { return sequencer_.next_timestamp(); }
-  void submit(const Bytes& raw, rpc::Reply reply) override { sequencer_.submit(raw, std::move(reply)); }
+  void submit(const Bytes& raw, rpc::Reply reply) override {
+    const std::string why = why_no_room(served_, [this] { return served_.keyspace.engine().bytes_in_use(); });
+    why.empty() ? sequencer_.submit(raw, std::move(reply)) : reply(rpc::failure(rpc::Error::refused, why));
+  }
   void read(replica::ReadDone done) override {
     served_.keyspace.read(replicated_log::ReadMode::lease, std::move(done));
   }
@@ -119,12 +114,8 @@ class EthereumKeyspace final : public Service, private rpc::Backend {
                   });
   }
 
-  void begin_backup(std::function<void(std::unique_ptr<storage::BackupWriter>)> begun) override {
-    served_.keyspace.when_settled([&keyspace = served_.keyspace, begun = std::move(begun)] {
-      begun(std::make_unique<storage::BackupWriter>(
-          keyspace.engine().snapshot(),
-          std::make_unique<replica::StateInspection>(keyspace.model().inspection())));
-    });
+  backup::StreamPtr backup_file() override {
+    return begin_backup(backup::label_for(served_.node, served_.config, false));
   }
 
   const Served served_;
@@ -132,7 +123,6 @@ class EthereumKeyspace final : public Service, private rpc::Backend {
   models::ethereum::Intake intake_;
   rpc::Sequencer sequencer_;
   std::optional<models::ethereum::Genesis> genesis_;  // from listen() to start()
-  std::uint64_t leader_changes_ = 0;
   LedgerFront front_;
 };
 
@@ -140,6 +130,13 @@ class EthereumKeyspace final : public Service, private rpc::Backend {
 
 std::unique_ptr<models::Model> make_ethereum_model(std::uint64_t) {
   return std::make_unique<models::ethereum::EthereumModel>();
+}
+
+// A chain reads its genesis when its group is made.
+std::string genesis_objection(const Keyspace& keyspace) {
+  if (stands_alone(keyspace)) return {};
+  const auto own = own_genesis(keyspace);
+  return own ? "" : own.error();
 }
 
 std::string ethereum_objection(const Keyspace& keyspace) {

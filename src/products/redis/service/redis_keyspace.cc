@@ -5,24 +5,26 @@
 
 #include <spdlog/spdlog.h>
 
-#include "etcd/api/metrics.h"
+#include "admin/prometheus.h"
 #include "redis/api/port.h"
 #include "redis/service/redis_backend.h"
 #include "redis/service/redis_config.h"
 #include "server/listeners.h"
-#include "server/member_pages.h"
 
 namespace quorate::server {
 namespace {
 
 // The first line of the file. An editor may have put a BOM in front, and CRLF behind.
 std::expected<std::string, std::string> redis_password_in(const std::string& file) {
+  if (file.empty()) return "";
+  const std::string head = "redis.password_file: " + one_line(file);
   std::string line;
   if (std::ifstream in(file); !in || (!std::getline(in, line) && !in.eof()))
-    return std::unexpected("can not be read");
+    return std::unexpected(head + " can not be read");
   if (line.starts_with("\xef\xbb\xbf")) line.erase(0, 3);
   if (line.ends_with('\r')) line.pop_back();
-  if (line.empty() || line.size() > 512) return std::unexpected("must have 1 to 512 bytes in its first line");
+  if (line.empty() || line.size() > 512)
+    return std::unexpected(head + " must have 1 to 512 bytes in its first line");
   return line;
 }
 
@@ -40,26 +42,27 @@ http::Limits redis_limits(const Served& served, const Redis& redis) {
 class RedisKeyspace final : public Service {
  public:
   RedisKeyspace(const Served& served, const MakeRedisBackend& backend, MakeRedisSubject subject,
-                std::function<bool()> serves)
+                std::function<bool()> serves, admin::Hooks hooks)
       : served_(served),
         subject_(std::move(subject)),
         serves_(std::move(serves)),
         backend_(backend(served_)),
-        pages_(served_, [this](std::string& out) { write_metrics(out); }),
-        listeners_(served) {}
+        listeners_(served) {
+    hooks.metrics = [this](std::string& out) { write_metrics(out); };
+    hooks.refusals.no_login.message = "this keyspace needs its password: --user default:PASSWORD";
+    listeners_.admin().hooks = std::move(hooks);
+  }
 
   std::expected<void, std::string> listen() override {
     const Keyspace& config = served_.config;
     const Redis redis = redis_of(config);
     auto password = redis.password_file.empty() ? redis.password : redis_password_in(redis.password_file);
-    if (!password) {
-      return std::unexpected("keyspace '" + config.name + "': redis.password_file: " +
-                             one_line(redis.password_file) + " " + password.error());
-    }
+    if (!password) return std::unexpected("keyspace '" + config.name + "': " + password.error());
     port_.emplace(*backend_, api::redis::Settings{
                                  std::move(*password), static_cast<std::uint32_t>(config.max_request_bytes),
                                  config.quota, config.listen.front().port, serves_ != nullptr});
     port_->backlog->limit = served_.answer_bytes;
+    if (!serves_) port_->cut_off = [this] { return listeners_.admin().leader().cut_off(); };
     listeners_.show(subject_(served_, *port_));
     auto opened = listeners_.open_tls({});
     for (const auto& address : config.listen) {
@@ -67,7 +70,7 @@ class RedisKeyspace final : public Service {
         opened = listeners_.listen(address, *port_, "Redis's clients", redis_limits(served_, redis),
                                    port_->speaker());
     }
-    return opened ? pages_.listen(listeners_) : opened;
+    return opened ? listeners_.listen_for_metrics() : opened;
   }
 
   void start(std::function<void()> ready) override {
@@ -86,14 +89,17 @@ class RedisKeyspace final : public Service {
     alive_.reset();
     listeners_.shutdown(std::move(done));
   }
+  void quota_changed() override { port_->settings.quota = served_.config.quota; }
   runtime::Keyspace& keyspace() override { return served_.keyspace; }
+  backup::StreamPtr begin_backup(backup::Label label) override {
+    return backend_->backup_file(std::move(label));
+  }
 
  private:
   void write_metrics(std::string& out) const {
     const auto put = [&out](std::string_view name, const char* help, std::uint64_t value) {
-      api::etcd::write_metric(out, "quorate_redis_" + std::string(name),
-                              name.ends_with("_total") ? "counter" : "gauge", help,
-                              static_cast<double>(value));
+      admin::write_metric(out, "quorate_redis_" + std::string(name),
+                          name.ends_with("_total") ? "counter" : "gauge", help, static_cast<double>(value));
     };
     const models::redis::State& state = backend_->state();
     if (!serves_) put("keys", "Keys in all databases.", state.keys());
@@ -115,7 +121,6 @@ class RedisKeyspace final : public Service {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>();  // cancel() misses a wait that has just ended
   std::unique_ptr<api::redis::Backend> backend_;
   std::optional<api::redis::Port> port_;
-  MemberPages pages_;
   Listeners listeners_;
 };
 
@@ -125,15 +130,22 @@ std::unique_ptr<models::Model> make_redis_model(std::uint64_t) {
   return std::make_unique<models::redis::RedisModel>();
 }
 
+std::string redis_objection(const Keyspace& keyspace) {
+  const auto password = redis_password_in(redis_of(keyspace).password_file);
+  return password ? "" : password.error();
+}
+
 std::unique_ptr<Service> serve_redis(const Served& served) {
-  return serve_redis_by(
-      served, [](const Served& lasting) { return std::make_unique<RedisLogBackend>(lasting); },
-      &redis_subject, nullptr);
+  return serve_redis_by(served,
+                        [](const Served& lasting) { return std::make_unique<RedisLogBackend>(lasting); },
+                        &redis_subject, nullptr, {});
 }
 
 std::unique_ptr<Service> serve_redis_by(const Served& served, const MakeRedisBackend& backend,
-                                        MakeRedisSubject subject, std::function<bool()> serves) {
-  return std::make_unique<RedisKeyspace>(served, backend, std::move(subject), std::move(serves));
+                                        MakeRedisSubject subject, std::function<bool()> serves,
+                                        admin::Hooks hooks) {
+  return std::make_unique<RedisKeyspace>(served, backend, std::move(subject), std::move(serves),
+                                         std::move(hooks));
 }
 
 }  // namespace quorate::server
