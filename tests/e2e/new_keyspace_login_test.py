@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """In a pool with users, a new keyspace of each model refuses strangers, and what it refuses does not fill its log."""
+import base64
 import json
 import os
 import shutil
@@ -14,6 +15,7 @@ from pathlib import Path
 import ensemble
 import ledger
 import resp
+from certificates import Folder
 from cluster import free_port, run, stop, wait_for
 from consul_cluster import Agent
 from pool import PATIENT, Pool
@@ -37,6 +39,16 @@ def create(pool: Pool, name: str, *flags: str) -> tuple[int, str]:
     created = json.loads(pool.do('keyspace', 'create', name, '--port', str(port), '--json', *ROOT, *flags))
     wait_for('its port', lambda: socket.create_connection(('127.0.0.1', port)).close() is None)
     return port, created.get('password', '')
+
+
+def check_place(pool: Pool, port: int, login: str) -> None:
+    """The page /place needs the keyspace's login, from the verb or as curl sends it."""
+    at = f'127.0.0.1:{port}'
+    wait_for('the page', lambda: pool.verb('place', '--user', login, endpoints=at).returncode == 0)
+    assert 'needs a login' in pool.refused('place', endpoints=at)
+    assert 'is refused' in pool.refused('place', '--user', login + 'x', endpoints=at)
+    basic = {'Authorization': 'Basic ' + base64.b64encode(login.encode()).decode()}
+    assert [ledger.Rpc(port).http('GET', '/place', headers=each)[0] for each in (basic, {})] == [200, 401]
 
 
 def applied(pool: Pool, name: str) -> int:
@@ -64,6 +76,7 @@ def test_etcd_has_the_pools_root_and_logs_no_refused_write() -> None:
             there = at.replace('127.0.0.1', host)
             wait_for('the keyspace', lambda there=there: pool.verb('get', 'a', *ROOT, endpoints=there).stdout == 'a\nb\n', 60)
             assert 'user name is empty' in pool.refused('get', 'a', endpoints=there)
+        check_place(pool, int(at.rpartition(':')[2]), 'joe:pw')
         pool.do('put', 'own', 'PERMITTED', '--user', 'joe:pw', endpoints=at)
         for words in (('put', 'a', 'REFUSED'), ('del', 'REFUSED')):
             assert 'permission denied' in pool.refused(*words, '--user', 'joe:pw', endpoints=at)
@@ -81,6 +94,7 @@ def test_redis_wants_its_password() -> None:
             wait_for('a write', lambda client=client: client('SET', 'k', 'PERMITTED') == 'OK')
             assert password in pool.do('keyspace', 'show', protocol, *ROOT)
         assert logged(pool, b'PERMITTED') and not logged(pool, b'REFUSED')
+        check_place(pool, port, 'default:' + password)
         assert create(pool, 'own', '--model', 'redis', '--set', 'redis.password=mine')[1] == ''
 
 
@@ -92,6 +106,7 @@ def test_consul_has_its_first_token_and_logs_no_refused_write() -> None:
         wait_for('the token', lambda: agent.put('kv/a', 'PERMITTED', token))
         wait_for('the agent', lambda: agent.get('catalog/nodes', token))
         node = agent.get('agent/self', token)['Config']['NodeName']
+        check_place(pool, port, 'root:' + token)
         before = applied(pool, 'mesh')
         for method, path, body in (('PUT', 'kv/a', 'REFUSED'), ('DELETE', 'kv/?recurse', None), ('PUT', 'acl/bootstrap', None),
                                    ('PUT', 'agent/service/register', {'Name': 'REFUSED'}),
@@ -116,6 +131,7 @@ def test_zookeeper_wants_its_digest_and_logs_no_refused_value() -> None:
     with pool_with_users('zookeeper') as pool:
         port, password = create(pool, 'zoo', '--model', 'zookeeper')
         assert wait_for('a session', lambda: errors('root:guess', ensemble.create('/a'))) == [NOT_LOGGED_IN]
+        check_place(pool, port, 'root:' + password)
         assert 'whitelist' in ensemble.word(port, 'dump')
         readable = struct.pack('>ii', 1, 1) + ensemble.sized(b'world') + ensemble.sized(b'anyone')
         read_only = ensemble.request(ensemble.CREATE, ensemble.sized(b'/fixed') + ensemble.sized(b'') + readable + bytes(4))
@@ -134,6 +150,35 @@ def test_a_ledger_wants_its_token() -> None:
         for wrong in ({}, {'Authorization': 'Bearer guess'}, {'Authorization': 'Bearer '}):
             assert rpc.http('POST', '/', asked, {**kind, **wrong})[0] == 401
         assert rpc.http('GET', '/v1/snapshot')[0] == 401
+        check_place(pool, port, 'root:' + token)
+        pool.do('keyspace', 'set', 'books', '--set', 'ethereum.client_token=next', *ROOT)
+        check_place(pool, port, 'root:next')
+
+
+def test_tls_is_turned_on_later_for_all_keyspaces() -> None:
+    with Pool(os.path.join(TEMPORARY, 'tls'), founders=1) as pool:
+        files = Folder(pool.folder)
+        files.authority('ca')
+        files.certificate('node', 'ca')
+        orders, cache = pool.create('orders'), pool.create('cache', '--model', 'redis')
+        assert 'that has none' in pool.refused('keyspace', 'set', '--all', '--set', 'tls=true')
+        stop(pool['n1'].process)
+        with open(pool['n1'].data + '.toml', 'a', encoding='utf-8') as file:
+            file.write(f'[keyspace.tls]\ncertificate = "{files.file("node.pem")}"\nkey = "{files.file("node.key")}"\n'
+                       f'ca = "{files.file("ca.pem")}"\nallowed_cn = "node"\n')
+        pool['n1'].start()
+        pool.client = ('--cacert', files.file('ca.pem'), '--cert', files.file('node.pem'), '--key', files.file('node.key'))
+        wait_for('the node', lambda: pool.verb('get', 'first').returncode == 0, 60)
+        assert pool.do('keyspace', 'set', '--all', '--set', 'tls=true').count('has the new settings') == 2
+        for port in (orders, cache):
+            wait_for('TLS', lambda port=port: pool.verb('endpoint', 'health', endpoints=f'127.0.0.1:{port}').returncode == 0)
+        pool.client = pool.client[:2]
+        pool.refused('get', 'a', '--command-timeout', '2s', endpoints=f'127.0.0.1:{orders}')
+        try:
+            resp.Client(cache)('PING')
+            raise AssertionError("Redis's port answers in plain text")
+        except (OSError, ValueError):
+            pass
 
 
 if __name__ == '__main__':

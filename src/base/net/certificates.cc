@@ -106,8 +106,10 @@ Peers::Certified Peers::certified_as_node(const Visitor& visitor, const std::vec
     return std::unexpected("the certificate '" + one_line(certificate.common_name()) +
                            "' is not a node's: " + why);
   };
-  // Nodes that dial with a second certificate may have made that one for clients only.
-  const bool dials_apart = config_.dial_tls->settings().certificate != rules.certificate;
+  // Nodes that dial with a second certificate may have made that one for clients only. A node that asks to
+  // join a pool has no id yet, and gets no such benefit of the doubt.
+  const bool dials_apart =
+      !visitor.id.none() && config_.dial_tls->settings().certificate != rules.certificate;
   if (!certificate.fits_a_server() && !(dials_apart && claim == Claim::from_its_host))
     return refuse("its extendedKeyUsage lacks serverAuth");
   const auto is_certified = [&](const std::string& host) { return certifies(certificate, host, rules); };

@@ -102,21 +102,26 @@ void Peers::on_hello(Connection& connection, const Hello& hello) {
     if (number_in(hello.to) == number_in(config_.self)) handler_.met(hello.from, hello.hosted);
     return dismiss(connection, Refuse{Refusal::busy, "it waits to become a member"});
   }
+  // A member's key may become known by dialling its address.
+  const auto refuse_and_dial = [&](const Refuse& refusal) {
+    warn(connection, "refused", refusal.words);
+    dismiss(connection, refusal);
+    if (const auto known = peers_.find(hello.from); known != peers_.end()) dial_peer(*known->second);
+  };
+  // The handler may act on what a Hello says, so a stranger must not get that far. If the certificate alone
+  // does not show a node, the key may do so, and this function runs again once that is proven.
+  const bool meant = hello.cluster == config_.cluster && hello.to == config_.self;
+  if (const auto stranger = meant ? wrong_certificate(connection, hello) : std::nullopt) {
+    if (!challenged(connection, hello)) refuse_and_dial(*stranger);
+    return;
+  }
   if (auto refused = objection(hello)) {
     warn(connection, "refused", refused->words);
     return dismiss(connection, *refused);
   }
   if (challenged(connection, hello)) return;
-  auto stranger = wrong_certificate(connection, hello);
-  if (auto wrong =
-          stranger ? std::nullopt : handler_.wrong_key(hello.from, connection.handshake().key, false))
-    stranger = Refuse{Refusal::key, *std::move(wrong)};
-  if (stranger) {
-    warn(connection, "refused", stranger->words);
-    dismiss(connection, *stranger);
-    if (const auto known = peers_.find(hello.from); known != peers_.end()) dial_peer(*known->second);
-    return;
-  }
+  if (auto wrong = handler_.wrong_key(hello.from, connection.handshake().key, false))
+    return refuse_and_dial({Refusal::key, *std::move(wrong)});
   if (asks_predecessor(hello)) {
     return dismiss(connection,
                    Refuse{Refusal::busy, "it checks whether an earlier process of this node still runs"});

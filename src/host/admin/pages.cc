@@ -4,7 +4,8 @@
 #include "admin/service.h"
 #include "http/text.h"
 #include "observatory/port_trials.h"
-#include "server/far/far_keyspace.h"
+#include "proof/text.h"
+#include "server/far/place_text.h"
 #include "server/metrics.h"
 #include "server/proof/pages.h"
 
@@ -32,20 +33,57 @@ http::Access::Rules rules_of_pages(const server::Keyspace& config) {
   return {config.cors, config.client_urls, config.hosts, "keyspace.cors"};
 }
 
+constexpr std::string_view place_path = "/place";
+
+// curl and browsers send "Basic". The verbs send what the dashboard's page does, and Consul's clients a
+// token.
+dashboard::Login login_for_page(const http::Exchange& exchange) {
+  const std::string_view field = exchange.header("authorization");
+  const std::string_view given = field.substr(std::min(field.find(' ') + 1, field.size()));
+  const std::string both = proof::from_base64(given).value_or("");
+  const std::size_t cut = both.find(field.starts_with("Basic ") ? ':' : '\n');
+  if (cut != std::string::npos) return {both.substr(0, cut), both.substr(cut + 1)};
+  return {.secret = std::string(field.empty() ? exchange.header("x-consul-token") : given)};
+}
+
+// The page names the members, their regions and how far apart they are. A witness has no state, so it can not
+// know whether users are on.
+void answer_place(const Service& service, http::Exchange& exchange) {
+  const server::Premises& premises = service.premises();
+  if (premises.config.far.witness) {
+    return http::answer_text(exchange, 403, http::plain_text_type,
+                             "a witness can not check logins: ask another member\n");
+  }
+  const bool json = http::query_value(exchange.query(), "format") == "json";
+  const dashboard::Login login = login_for_page(exchange);
+  service.subject().log_in(login, [later = http::LaterAnswer::to(exchange), log = premises.log,
+                                   json](dashboard::Subject::Told<dashboard::Viewer> viewer) {
+    if (!later->wanted()) return;
+    if (!viewer) return later->answer(503, http::plain_text_type, viewer.error() + "\n");
+    if (viewer->rank == dashboard::Viewer::Rank::stranger)
+      return later->answer(401, http::plain_text_type, "this page needs a login: --user NAME:SECRET\n");
+    const replica::Chart chart = log->replica().chart(log->lane().io().env().now);
+    json ? later->answer(200, "application/json", server::place_json(chart))
+         : later->answer(200, http::plain_text_type, server::place_text(chart));
+  });
+}
+
 }  // namespace
 
 Pages::Pages(const Service& service)
     : service_(service), access_(rules_of_pages(service.premises().config)), probes_(vitals_of(service)) {}
 
 bool Pages::claims(std::string_view path) const {
-  return path == server::trial_path ||
+  return path == server::trial_path || path == place_path ||
          (!service_.has_etcd_api() && (Probes::has(path) || path == "/version"));
 }
 
 void Pages::handle(http::Exchange& exchange) {
   const std::string_view path = exchange.path();
   if (path == server::trial_path) return answer_trial(exchange);
-  if (access_.answered(exchange, claims(path) ? http::Stake::nothing : http::Stake::answer)) return;
+  if (access_.answered(exchange,
+                       claims(path) && path != place_path ? http::Stake::nothing : http::Stake::answer))
+    return;
   if (Probes::has(path)) return probes_.serve(exchange);
   if (path == "/version")
     return http::answer_text(exchange, 200, "application/json", R"({"quorate":")" QUORATE_VERSION R"("})");
@@ -55,8 +93,8 @@ void Pages::handle(http::Exchange& exchange) {
     return http::answer_text(exchange, 200, prometheus_type, std::move(out));
   }
   runtime::Keyspace* log = service_.premises().log;
-  if (log != nullptr && (server::serve_place_page(*log, exchange) || server::serve_log_page(*log, exchange)))
-    return;
+  if (log != nullptr && path == place_path) return answer_place(service_, exchange);
+  if (log != nullptr && server::serve_log_page(*log, exchange)) return;
   http::answer_text(exchange, 404, http::plain_text_type,
                     "there is no such page; there are /health, /livez, /readyz, /version and /metrics\n");
 }

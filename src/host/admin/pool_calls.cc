@@ -9,6 +9,7 @@
 #include "cluster/pool.h"
 #include "config/keyspace_text.h"
 #include "server/logless.h"
+#include "server/pool/guard.h"
 #include "server/pool/setup.h"
 
 namespace quorate::admin {
@@ -51,9 +52,11 @@ void change_pool(const Service& service, const HeldCall& held, const quoratepb::
 // Only the port that guards the pool speaks for other keyspaces than its own.
 std::vector<const server::Keyspace*> keyspaces_in_reach(const Service& service) {
   const server::Premises& premises = service.premises();
+  const bool guards = service.guards_pool() &&
+                      server::guard_objection({premises.node, *premises.pool, premises.node_config}).empty();
   std::vector<const server::Keyspace*> all;
   for (const server::Keyspace& each : premises.node_config.keyspaces) {
-    if (service.guards_pool() || each.name == premises.config.name) all.push_back(&each);
+    if (guards || each.name == premises.config.name) all.push_back(&each);
   }
   const auto is_own = [&](const server::Keyspace* each) { return each->name == premises.config.name; };
   if (std::ranges::none_of(all, is_own)) all.push_back(&premises.config);

@@ -10,6 +10,7 @@
 #include "http/grpc.h"
 #include "http/text.h"
 #include "proof/text.h"
+#include "server/pool/guard.h"
 
 namespace quorate::admin {
 namespace {
@@ -98,6 +99,10 @@ void Service::check_login(const http::CallPtr& call, Needs needs, const Admitted
   if (needs == Needs::anybody) return done({});
   if (needs >= Needs::pool_manager && !guards_pool())
     return done({http::Code::failed_precondition, where_pool_is_run(*this)});
+  if (needs >= Needs::pool_manager) {
+    std::string why = server::guard_objection({premises_.node, *premises_.pool, premises_.node_config});
+    if (!why.empty()) return done({http::Code::failed_precondition, std::move(why)});
+  }
   const std::string_view token = call->header("token");
   if (has_etcd_api() && !token.starts_with(client::login_prefix)) return hooks.etcd_login(call, needs, done);
   const dashboard::Login login = login_in_token(token);

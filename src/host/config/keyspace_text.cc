@@ -223,6 +223,7 @@ std::expected<std::string, std::string> text_of(const std::vector<std::string>& 
   if (serves_tls(like)) table.insert("tls", tls_table(*like.tls));
   if (serves_tls(like) && like.tls->verify && !like.users_by_certificate) table.insert(anonymous_key, true);
   for (const auto& setting : given) {
+    if (setting == "tls=true" && serves_tls(like)) continue;
     if (auto put = put_setting(table, setting); !put) return std::unexpected(put.error());
   }
   if (table["tls"].value<bool>() == false) table.erase("tls");

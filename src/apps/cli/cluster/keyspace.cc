@@ -135,6 +135,37 @@ int set_keyspace(Command& command, const quoratepb::PoolAmend& amend) {
   return kOk;
 }
 
+// The guard comes last, because a change of its TLS or its login ends this command's access to the pool.
+int set_all_keyspaces(Command& command, quoratepb::PoolAmend amend) {
+  if ((amend.settings().empty() && amend.unset().empty()) || !amend.protocol().empty() ||
+      amend.replicas() != 0 || amend.pin() != quoratepb::PoolAmend::AS_IT_IS)
+    throw Failure{kBadArguments, "--all goes with --set and --unset only"};
+  const std::string guard = pool_policy(command).guard();
+  if (guard.empty())
+    throw Failure{kError, "this node runs a release that can not change settings: upgrade it first"};
+  const PoolState pool = survey_pool(*connect_to_pool(command), true);
+  std::vector<std::string> names;
+  for (const auto& each : pool.keyspaces()) {
+    if (each.name() != guard) names.push_back(each.name());
+  }
+  const auto change = [&](const std::string& name) {
+    amend.set_name(name);
+    try {
+      return set_keyspace(command, amend) == kOk;
+    } catch (const Failure& failure) {
+      print_warning("keyspace " + name + ": " + failure.text);
+      return false;
+    }
+  };
+  bool whole = true;
+  for (const std::string& name : names) whole = change(name) && whole;
+  if (!whole) throw Failure{kError, "not all keyspaces were changed, so " + guard + " was left as it is"};
+  // tls=true copies the guard's own TLS, and must not detach that from its file.
+  auto& settings = *amend.mutable_settings();
+  settings.erase(std::remove(settings.begin(), settings.end(), "tls=true"), settings.end());
+  return (settings.empty() && amend.unset().empty()) || change(guard) ? kOk : kError;
+}
+
 }  // namespace
 
 int keyspace(std::vector<std::string> args) {
@@ -144,6 +175,7 @@ int keyspace(std::vector<std::string> args) {
   quorate keyspace set default --protocol paxos
                                                 switch all members while they serve clients
   quorate keyspace set default --set quota=4GiB change a setting while it runs
+  quorate keyspace set --all --set tls=true     give all of them the TLS of the first one
   quorate keyspace create orders --port 2400    every node serves it there; three hold it
   quorate keyspace create jobs --port 2401 --model zookeeper --protocol zab --replicas 5
   quorate keyspace drop orders                  asks first)");
@@ -154,6 +186,7 @@ int keyspace(std::vector<std::string> args) {
   std::uint32_t replicas = 0;
   bool pinned = false;
   bool movable = false;
+  bool all = false;
   using Amend = quoratepb::PoolAmend;
   Amend amend;
   auto& set_app = command.sub("set", "Change its settings, its protocol, or where its replicas are.", [&] {
@@ -161,9 +194,12 @@ int keyspace(std::vector<std::string> args) {
     amend.set_protocol(protocol);
     amend.set_replicas(replicas);
     amend.set_pin(pinned ? Amend::PINNED : movable ? Amend::MOVABLE : Amend::AS_IT_IS);
-    return set_keyspace(command, amend);
+    if (!all && name.empty()) throw Failure{kBadArguments, "name is required, or --all"};
+    return all ? set_all_keyspaces(command, amend) : set_keyspace(command, amend);
   });
-  for (auto* app : {&show_app, &set_app}) app->add_option("name", name, "the keyspace")->required();
+  show_app.add_option("name", name, "the keyspace")->required();
+  auto* named = set_app.add_option("name", name, "the keyspace");
+  set_app.add_flag("--all", all, "change the settings of every keyspace of the pool")->excludes(named);
   set_app.add_option("--protocol", protocol, "the new protocol");
   set_app.add_option("--replicas", replicas, "how many nodes hold it; above 9 only by gossip")
       ->check(CLI::Range(1, 64));

@@ -78,10 +78,7 @@ int show_or_change_policy(const Command& command, const PolicyFlags& flags) {
   for (const std::string& given : flags.unrevoke) change.add_unrevoke(serial_entry(given));
   const quoratepb::PoolPolicy policy =
       change.ByteSizeLong() != 0 ? change_pool(command, request).policy() : pool_policy(command);
-  if (!policy.has_set())
-    throw Failure{kError,
-                  "this node does not tell the policy: it runs release 0.3, or its file lists another "
-                  "keyspace first than the pool's"};
+  if (!policy.has_set()) throw Failure{kError, "this node runs release 0.3, which has no policy"};
   print(command.format() == Format::json ? json(policy) + "\n" : policy_text(policy));
   return kOk;
 }

@@ -50,7 +50,7 @@ PoolState survey_pool(client::Client& cluster, bool for_backup) {
 quoratepb::PoolPolicy pool_policy(const Command& command) {
   quoratepb::PoolSurveyRequest request;
   request.set_with_policy(true);
-  return expect(command.connect()->call(survey_rpc, request)).policy();
+  return expect(connect_to_pool(command)->call(survey_rpc, request)).policy();
 }
 
 // The server takes longer than usual to give up, and then says why.

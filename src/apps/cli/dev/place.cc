@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "client/login.h"
 #include "consul/verbs/agents.h"
 #include "server/far/place_text.h"
 
@@ -18,12 +19,22 @@ std::string planned_places(const std::string& list, bool json) {
 }
 
 std::string measured_places(const Command& command, bool json) {
+  // The page takes the login as the admin service does, without the prefix.
+  std::string login;
+  const client::Options options = command.connect_as_operator(command.endpoints())->options();
+  for (const auto& [name, value] : options.metadata) login = value.substr(client::login_prefix.size());
   std::string trouble;
   for (auto& endpoint : command.endpoints()) {
     const HttpServer server(std::move(endpoint));
-    auto answer = server.ask({.method = "GET", .target = json ? "/place?format=json" : "/place"},
+    auto answer = server.ask({.method = "GET",
+                              .target = json ? "/place?format=json" : "/place",
+                              .token = login,
+                              .as_bearer = true},
                              command.options({}).dial_timeout, command.patience());
     if (answer && answer->status == 200) return std::move(answer->body);
+    if (answer && answer->status == 401)
+      throw Failure{kError,
+                    login.empty() ? "this needs a login: --user NAME:SECRET" : "the login is refused"};
     trouble +=
         (trouble.empty() ? "" : "; ") + server.name() + ": " +
         (answer ? "no page /place (status " + std::to_string(answer->status) + ")" : answer.error().why);

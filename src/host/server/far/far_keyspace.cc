@@ -6,9 +6,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "http/text.h"
 #include "registry/witnessed.h"
-#include "server/far/place_text.h"
 #include "server/listeners.h"
 
 namespace quorate::server {
@@ -92,17 +90,6 @@ std::expected<void, std::string> set_far(const Keyspace& keyspace, runtime::Keys
 
 std::unique_ptr<Service> serve_witness(const Served& served) {
   return std::make_unique<WitnessService>(served);
-}
-
-bool serve_place_page(runtime::Keyspace& keyspace, http::Exchange& exchange) {
-  if (exchange.path() != "/place") return false;
-  const replica::Chart chart = keyspace.replica().chart(keyspace.lane().io().env().now);
-  if (http::query_value(exchange.query(), "format") == "json") {
-    http::answer_text(exchange, 200, "application/json", place_json(chart));
-  } else {
-    http::answer_text(exchange, 200, "text/plain; charset=utf-8", place_text(chart));
-  }
-  return true;
 }
 
 void read_at(runtime::Keyspace& keyspace, const replica::ReadLevel& level,

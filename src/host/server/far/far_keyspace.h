@@ -7,7 +7,6 @@
 #include <memory>
 #include <string>
 
-#include "http/exchange.h"
 #include "server/service.h"
 
 namespace quorate::server {
@@ -17,9 +16,6 @@ namespace quorate::server {
 
 // The service of a witness, whatever the model: its ports have pages, and nothing for clients.
 [[nodiscard]] std::unique_ptr<Service> serve_witness(const Served& served);
-
-// False, and nothing was done, where the path is not /place.
-bool serve_place_page(runtime::Keyspace& keyspace, http::Exchange& exchange);
 
 // Calls once the state may be read at that level. `present` tells the revision of the model.
 void read_at(runtime::Keyspace& keyspace, const replica::ReadLevel& level,

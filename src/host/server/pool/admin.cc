@@ -23,6 +23,8 @@ namespace {
 
 using Request = quoratepb::PoolChangeRequest;
 
+constexpr std::string_view tls_of_guard = "tls=true";
+
 http::Status status_of(const cluster::Refusal& refusal) {
   return {refusal.final ? http::Code::failed_precondition : http::Code::deadline_exceeded, refusal.words};
 }
@@ -46,14 +48,9 @@ std::expected<void, std::string> check_protocol(const std::string& name) {
 }  // namespace
 
 void Admin::survey(const quoratepb::PoolSurveyRequest& request, Surveyed done) {
-  // The caller has shown the login of a keyspace that may be open to anybody. Settings may hold secrets.
-  const bool trusted = guard_objection({node_, pool_, config_}).empty();
-  const auto answer = [this, request, trusted, done = std::move(done)](quoratepb::PoolSurveyResponse report) {
-    if (trusted && (request.with_policy() || request.for_backup()))
+  const auto answer = [this, request, done = std::move(done)](quoratepb::PoolSurveyResponse report) {
+    if (request.with_policy() || request.for_backup())
       *report.mutable_policy() = report_on_policy(pool_.atlas(), config_);
-    for (auto& keyspace : *report.mutable_keyspaces()) {
-      if (!trusted) keyspace.clear_settings();
-    }
     done(report);
   };
   if (!pool_.founded())
@@ -77,6 +74,19 @@ void Admin::change(const Request& request, Changed done) {
     if (const Asked asked = change_of(request, unused); !asked)
       return done(std::unexpected(status_of({true, asked.error()})));
   }
+  if (const auto& settings = request.amend().settings(); std::ranges::count(settings, tls_of_guard) != 0) {
+    const auto guard = guard_settings({node_, pool_, config_});
+    const std::string tls = guard ? tls_setting_like(*guard) : "";
+    if (tls.empty()) {
+      return done(std::unexpected(
+          status_of({true,
+                     "tls=true takes the TLS of the keyspace that guards the pool, and that has none: give "
+                     "tls.certificate and tls.key"})));
+    }
+    Request explicit_request = request;
+    std::ranges::replace(*explicit_request.mutable_amend()->mutable_settings(), tls_of_guard, tls);
+    return change(explicit_request, std::move(done));
+  }
   if (!pool_.founded() && changes_settings(request.amend())) {
     if (const auto edits = setting_edits(request.amend(), pool_, config_); !edits)
       return done(std::unexpected(status_of({true, edits.error()})));
@@ -90,6 +100,7 @@ void Admin::change(const Request& request, Changed done) {
   });
 }
 
+// The admin service has asked for the guard too, but the pool may have been founded since.
 void Admin::change_now(const Request& request, const Changed& done) {
   if (const std::string why = guard_objection({node_, pool_, config_}); !why.empty())
     return done(std::unexpected(status_of({true, why})));
@@ -168,6 +179,8 @@ Admin::Asked Admin::create(const quoratepb::PoolCreate& asked,
 
 Admin::Asked Admin::creation(const quoratepb::PoolCreate& asked,
                              quoratepb::PoolChangeResponse& response) const {
+  if (std::string why = guard_objection({node_, pool_, config_}); !why.empty())
+    return std::unexpected(std::move(why));
   return create(asked, response);
 }
 

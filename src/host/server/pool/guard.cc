@@ -23,13 +23,14 @@ std::vector<const cluster::KeyspaceRow*> rows_marked_as_guard(const cluster::Atl
   return marked;
 }
 
-// A guard that this node can not look into counts as one that demands a login.
-CurrentLogin login_of_guard(const PoolAtNode& at, const Keyspace& guard) {
-  const cluster::KeyspaceRow* row = at.pool.atlas().keyspace_named(guard.name);
+// A keyspace that this node can not look into counts as one that demands a login.
+CurrentLogin login_of(const PoolAtNode& at, const Keyspace& keyspace) {
+  const cluster::KeyspaceRow* row = at.pool.atlas().keyspace_named(keyspace.name);
   runtime::Keyspace* replica = row != nullptr ? at.pool.replica(row->serial) : nullptr;
-  if (replica == nullptr) replica = at.node.keyspace(guard.name);
+  if (replica == nullptr) replica = at.node.keyspace(keyspace.name);
   if (replica == nullptr) return {.demanded = true};
-  return (*find_data_model(guard.model))->logins->current(guard, replica->model());
+  const node::Lane::Visit visit(replica->lane());
+  return (*find_data_model(keyspace.model))->logins->current(keyspace, replica->model());
 }
 
 // The first member's file may put an open keyspace first by mistake, and that must not open the pool.
@@ -38,7 +39,11 @@ std::string open_guard_objection(const PoolAtNode& at) {
   if (!guard) return guard.error();
   for (const auto& [id, row] : at.pool.atlas().nodes()) {
     const std::string theirs = cluster::noted_guard(row.machine);
-    if (theirs.empty() || theirs == guard->name || login_of_guard(at, *guard).demanded) continue;
+    if (theirs.empty() || theirs == guard->name || login_of(at, *guard).demanded) continue;
+    const cluster::KeyspaceRow* other = at.pool.atlas().keyspace_named(theirs);
+    if (other == nullptr) continue;
+    const auto settings = keyspace_of(other->spec, at.config);
+    if (settings && !login_of(at, *settings).demanded) continue;
     return fmt::format(
         "keyspace '{}' would guard the pool and has no login, and the file of node {} lists '{}' first. List "
         "the same keyspace first in all files",
@@ -91,7 +96,7 @@ std::expected<std::string, std::string> settings_of_new(cluster::Spec spec,
   std::vector<std::string> given(asked.settings().begin(), asked.settings().end());
   auto text = text_of(given, spec.model, *guard);
   if (!text) return text;
-  const CurrentLogin of_pool = login_of_guard(at, *guard);
+  const CurrentLogin of_pool = login_of(at, *guard);
   spec.settings = *text;
   const auto keyspace = keyspace_of(spec, at.config);
   if (!keyspace) return std::unexpected(keyspace.error());

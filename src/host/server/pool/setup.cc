@@ -52,6 +52,9 @@ std::expected<Keyspace, std::string> keyspace_of(const cluster::Spec& spec, cons
   auto created = keyspace_as_created(spec, config);
   if (!created || spec.changes.empty()) return created;
   auto changed = with_changes(*created, spec.changes);
+  // As at its creation, each node shows its own certificate, unless the operator has named one.
+  if (changed && spec.changes.contains("tls") && !spec.changes.contains("tls.certificate"))
+    show_own_certificate(*changed, config);
   if (changed || why_unmovable(*created).empty() ||
       std::ranges::count(config.keyspaces, spec.name, &Keyspace::name) != 0)
     return changed;

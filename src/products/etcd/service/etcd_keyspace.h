@@ -109,9 +109,7 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
   void prove(Bytes command, replica::ProveDone done) override {
     keyspace_.prove(std::move(command), std::move(done));
   }
-  bool serve_log(http::Exchange& exchange) override {
-    return serve_log_page(keyspace_, exchange) || serve_place_page(keyspace_, exchange);
-  }
+  bool serve_log(http::Exchange& exchange) override { return serve_log_page(keyspace_, exchange); }
   [[nodiscard]] replica::ReadLevel usual_level() const override { return config_.reads; }
   void read_at(const replica::ReadLevel& level, replica::ReadDone done) override {
     using enum replica::ReadLevel::Kind;

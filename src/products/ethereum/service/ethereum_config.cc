@@ -7,18 +7,22 @@
 namespace quorate::server {
 namespace {
 
-void copy_admin_token(const Keyspace& from, Keyspace& to) {
+template <auto Token>
+void copy_token(const Keyspace& from, Keyspace& to) {
   Ethereum ethereum = *to.ethereum;
-  ethereum.admin_token = from.ethereum->admin_token;
+  ethereum.*Token = (*from.ethereum).*Token;
   to.ethereum = std::make_shared<const Ethereum>(std::move(ethereum));
 }
 
 }  // namespace
 
 ModelSettings ethereum_settings() {
-  return {"ethereum", with_http2_settings({max_request_bytes_setting,
-                                           {"ethereum", Applies::restart},
-                                           {"ethereum.admin_token", Applies::reconnect, &copy_admin_token}})};
+  return {"ethereum",
+          with_http2_settings(
+              {max_request_bytes_setting,
+               {"ethereum", Applies::restart},
+               {"ethereum.admin_token", Applies::reconnect, &copy_token<&Ethereum::admin_token>},
+               {"ethereum.client_token", Applies::reconnect, &copy_token<&Ethereum::client_token>}})};
 }
 
 std::shared_ptr<const Ethereum> read_ethereum(Section& section, const Keyspace& keyspace) {

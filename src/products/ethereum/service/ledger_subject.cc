@@ -1,4 +1,4 @@
-// The blocks of a ledger, the latest first. Whoever reaches the port may read them all, as by JSON-RPC.
+// The blocks of a ledger, the latest first. Whoever may use its JSON-RPC may read them all.
 #include "crypto/digest.h"
 #include "ethereum/api/text.h"
 #include "ethereum/ledger/explain.h"
@@ -10,6 +10,11 @@
 
 namespace quorate::server {
 namespace {
+
+// Hashes are compared, so the time tells nothing of the token.
+bool shows_token(const dashboard::Login& login, const std::string& token) {
+  return !token.empty() && crypto::digest_of({login.secret}) == crypto::digest_of({token});
+}
 
 class LedgerSubject final : public dashboard::Subject {
  public:
@@ -25,17 +30,21 @@ class LedgerSubject final : public dashboard::Subject {
     if (more_) more_(replica);
   }
   std::string explain(const Bytes& frame) const override { return ledger::explain(frame); }
-  dashboard::Asks asks() override { return dashboard::Asks::nothing; }
-  void log_in(const dashboard::Login&, LoggedIn done) override {
-    done(dashboard::Viewer{dashboard::Viewer::Rank::admin});
+  dashboard::Asks asks() override {
+    return config_.ethereum->client_token.empty() ? dashboard::Asks::nothing : dashboard::Asks::token;
   }
-  // Hashes are compared, so the time tells nothing of the token. A chain has nothing that an operator
-  // changes.
+  void log_in(const dashboard::Login& login, LoggedIn done) override {
+    using Rank = dashboard::Viewer::Rank;
+    const Ethereum& own = *config_.ethereum;
+    const bool fits = own.client_token.empty() || shows_token(login, own.client_token) ||
+                      shows_token(login, own.admin_token);
+    done(dashboard::Viewer{fits ? Rank::admin : Rank::stranger});
+  }
+  // A chain has nothing that an operator changes.
   dashboard::Authority authority(const dashboard::Login& login, const dashboard::Viewer&) override {
     const Ethereum& own = *config_.ethereum;
-    const bool fits = own.admin_token.empty()
-                          ? own.development || stands_alone(config_)
-                          : crypto::digest_of({login.secret}) == crypto::digest_of({own.admin_token});
+    const bool fits = own.admin_token.empty() ? own.development || stands_alone(config_)
+                                              : shows_token(login, own.admin_token);
     return fits ? dashboard::Authority::full : dashboard::Authority::none;
   }
   bool may_see(const dashboard::Viewer&, std::string_view) override { return true; }

@@ -341,6 +341,14 @@ std::pair<int, json::value> outcome_of(Port& port, std::string_view name) {
     out["error"] = "Unknown command: " + std::string(name);
     return {404, std::move(out)};
   }
+  // These pages need no login. Where clients need a password, they tell only what the four-letter words do.
+  const auto is_password = [](const std::string& proof) { return proof.starts_with("digest:"); };
+  if (std::ranges::any_of(port.settings().required_schemes, is_password) &&
+      !port.settings().words.contains(std::string(command->word))) {
+    out["command"] = command->name;
+    out["error"] = "This keyspace has a password, and zookeeper.words does not list this command";
+    return {403, std::move(out)};
+  }
   const bool runs = command->any_time || port.serving();
   if (runs) command->run(port, out);
   out["command"] = command->name;

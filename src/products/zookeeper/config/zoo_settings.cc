@@ -29,6 +29,7 @@ ModelSettings zookeeper_settings() {
                &copy_zookeeper<&Zookeeper::max_client_connections>},
               {"zookeeper.words", reconnect, &copy_zookeeper<&Zookeeper::words>},
               {"zookeeper.super_digest", reconnect, &copy_zookeeper<&Zookeeper::super_digest>},
+              {"zookeeper.password", reconnect, &copy_zookeeper<&Zookeeper::password>},
               {"zookeeper.skip_acl", reconnect, &copy_zookeeper<&Zookeeper::skip_acl>},
               {"zookeeper.enforce_quota", reconnect, &copy_zookeeper<&Zookeeper::enforce_quota>},
               {"zookeeper.digest_algorithm", restart},  // stored access lists hold hashes of the old one

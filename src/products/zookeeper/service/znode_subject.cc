@@ -89,7 +89,7 @@ class ZnodeSubject final : public LogSubject<znode::ZnodeModel> {
   // The tree can not be read in the middle of a long command. The last answer stands then.
   bool open_to_anybody() override {
     if (!busy()) {
-      root_is_open_ = settings().required_schemes.empty() &&
+      root_is_open_ = required_proofs(settings()).empty() &&
                       may({}, read(znode::root_path), znode::permission::read | znode::permission::create);
     }
     return root_is_open_;

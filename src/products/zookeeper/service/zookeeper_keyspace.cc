@@ -31,6 +31,9 @@ api::zookeeper::Settings settings_of(const Served& served) {
   settings.max_request = config.max_request_bytes;
   settings.max_from_host = config.max_client_connections;
   settings.words = {config.words.begin(), config.words.end()};
+  // The words need no login, and most of them name znodes, sessions or clients.
+  if (!config.password.empty() && settings.words.erase("*") != 0)
+    settings.words.insert({"ruok", "isro", "srvr", "mntr"});
   settings.super_digest = config.super_digest;
   settings.digest_algorithm = config.digest_algorithm;
   settings.super_subject = config.super_subject;

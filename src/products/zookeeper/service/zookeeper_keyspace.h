@@ -53,9 +53,7 @@ class ZookeeperKeyspace final : public Service, private api::zookeeper::Backend 
   }
   [[nodiscard]] Durations flush_times() const override { return served_.node.flush_times(); }
   void write_metrics(std::string& out) const override;
-  bool serve_log(http::Exchange& exchange) override {
-    return serve_log_page(served_.keyspace, exchange) || serve_place_page(served_.keyspace, exchange);
-  }
+  bool serve_log(http::Exchange& exchange) override { return serve_log_page(served_.keyspace, exchange); }
   [[nodiscard]] std::uint64_t data_bytes();
   [[nodiscard]] std::expected<void, std::string> open_audit();
   [[nodiscard]] std::expected<void, std::string> open_ports();

@@ -9,15 +9,11 @@ CurrentLogin current_zookeeper_login(const Keyspace& config, const models::Model
   return {!config.zookeeper.password.empty() || !config.zookeeper.super_digest.empty()};
 }
 
-// The four-letter words need no login, and most of them name znodes, sessions or clients.
 NewLogin protect_zookeeper(const Keyspace& asked, const std::string& password,
                            const CurrentLogin& /*of_pool*/) {
   if (!asked.zookeeper.password.empty()) return {};
-  NewLogin login{.settings = {"zookeeper.password='" + password + "'"},
-                 .how = "Clients log in by the scheme digest, as root:PASSWORD."};
-  if (asked.zookeeper.words == Zookeeper().words)
-    login.settings.emplace_back("zookeeper.words=['ruok', 'isro', 'srvr', 'mntr']");
-  return login;
+  return {.settings = {"zookeeper.password='" + password + "'"},
+          .how = "Clients log in by the scheme digest, as root:PASSWORD."};
 }
 
 }  // namespace

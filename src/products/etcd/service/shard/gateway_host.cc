@@ -115,6 +115,9 @@ bool GatewayHost::may_use_pool(bool is_root) {
 
 Future<std::string> GatewayHost::permit_shards() {
   if (groups_->pool == nullptr) co_return "shards need a pool, and a node with a zoo.cfg is in none";
+  // Only this keyspace's root gets here, and without users that is anybody.
+  if (!may_use_pool(true))
+    co_return "shards need a pool, and only the cluster's root may found one, with `quorate node token`";
   if (keyspace_.byzantine())
     co_return "shards trust their nodes, so their keyspace can not run " + keyspace_.protocol_name();
   if (model_.signers()->restricted())
