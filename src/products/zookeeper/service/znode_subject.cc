@@ -56,7 +56,9 @@ class ZnodeSubject final : public LogSubject<znode::ZnodeModel> {
   }
   KeysOf keys_of() const override { return &znode_keys_of; }
   dashboard::Asks asks() override {
-    return settings().digest_algorithm.empty() ? dashboard::Asks::nothing : dashboard::Asks::user;
+    // Where access lists are skipped, a login changes nothing, unless one is demanded.
+    const bool futile = settings().skip_acl && required_proofs(settings()).empty();
+    return futile || settings().digest_algorithm.empty() ? dashboard::Asks::nothing : dashboard::Asks::user;
   }
 
   // As in ZooKeeper, every password proves some identity.
