@@ -56,7 +56,9 @@ class ZnodeSubject final : public LogSubject<znode::ZnodeModel> {
   }
   KeysOf keys_of() const override { return &znode_keys_of; }
   dashboard::Asks asks() override {
-    return settings().digest_algorithm.empty() ? dashboard::Asks::nothing : dashboard::Asks::user;
+    // Where access lists are skipped, a login changes nothing, unless one is demanded.
+    const bool futile = settings().skip_acl && required_proofs(settings()).empty();
+    return futile || settings().digest_algorithm.empty() ? dashboard::Asks::nothing : dashboard::Asks::user;
   }
 
   // As in ZooKeeper, every password proves some identity.
@@ -89,7 +91,7 @@ class ZnodeSubject final : public LogSubject<znode::ZnodeModel> {
   // The tree can not be read in the middle of a long command. The last answer stands then.
   bool open_to_anybody() override {
     if (!busy()) {
-      root_is_open_ = settings().required_schemes.empty() &&
+      root_is_open_ = required_proofs(settings()).empty() &&
                       may({}, read(znode::root_path), znode::permission::read | znode::permission::create);
     }
     return root_is_open_;
