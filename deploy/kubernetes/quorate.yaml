@@ -3,7 +3,7 @@
 # Before you apply this over the manifest of release 0.2, read docs/guide/kubernetes.md.
 #
 # tools/manifests writes this from deploy/helm/quorate, which has TLS, users, backups and more.
-# Digest: 3ba374fbfca341806c7a05de39548bf8
+# Digest: ebe7260abcacf367eb44b89a7dbc3306
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -88,7 +88,8 @@ def every_model_keeps_a_quota_that_can_be_raised() -> None:
             delete(model, port, 'k0')
             assert model == 'etcd' or put(model, port, 'in-its-place'), model  # etcd's history keeps the bytes
             assert not put(model, port, 'too-much'), model
-            pool.do('keyspace', 'set', model, '--set', 'quota=8MiB')
+            raised = pool.verb('keyspace', 'set', model, '--set', 'quota=8MiB', endpoints=f'127.0.0.1:{port}')  # at any port
+            assert (raised.returncode, raised.stderr) == (0, ''), raised
             until(f'{model} to take more', lambda: put(model, port, 'more'))  # noqa: B023
 
         wallet, genesis = Wallet('payer'), Path(folder, 'genesis.json')

@@ -16,7 +16,7 @@ constexpr std::chrono::seconds time_to_apply{30};
 // logins.
 std::optional<PoolState> survey_anew(const Command& command, const std::string& keyspace) {
   try {
-    return look_at_pool(*command.connect(), keyspace);
+    return look_at_pool(*connect_to_pool(command), keyspace);
   } catch (const Failure&) {
     return std::nullopt;
   }
