@@ -220,7 +220,7 @@ def holders_elect_delegates_and_a_silent_one_loses_its_seat() -> None:
         wait_for('another in its seat', lambda: producing(other) == set(wallets), LONG)
         grows(other, 5)
         network.start()
-        assert quorate(*standing).returncode == 0
+        assert (staked := quorate(*standing)).returncode == 0, staked.stderr
         wait_for('its seat again', lambda: waiting in producing(silent), LONG)
 
 

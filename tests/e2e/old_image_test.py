@@ -2,14 +2,16 @@
 """A node that starts from an old image of its disk stops, whatever its model and kind of keyspace, and no write is lost.
 With a word, only the tests whose names hold it."""
 import contextlib
-import glob
+import functools
 import os
+import re
 import shutil
 import signal
 import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
 from cluster import run, stop, wait_for
@@ -131,7 +133,9 @@ def ledger_store(network: Network) -> Store:
     clients = {each.name: each for each in network.nodes}
     nodes = [Node(str(network.folder), each.name, '127.0.0.1') for each in network.nodes]
     for node in nodes:
-        node.arguments = ['--config', str(clients[node.name].config)]
+        file = clients[node.name].config
+        file.write_text(re.sub(r'(genesis|key_file) = "', rf'\1 = "{network.folder}/', file.read_text()))
+        node.arguments = ['--config', str(file)]
 
     def holds(node: Node, number: int) -> bool:
         answer = clients[node.name].post(request('eth_getTransactionCount', ALICE.address, 'latest'))
@@ -169,9 +173,7 @@ def images_of_all_nodes_start_once_the_marks_are_deleted() -> None:
         stop(*(node.process for node in store.nodes))
         for node in store.nodes:
             swap_with_image(node)
-            for name in ('peer-marks', 'outdated'):
-                for path in glob.glob(f'{node.data}/log/{name}'):
-                    os.remove(path)
+            os.remove(node.data + '/log/peer-marks')
             node.start()
         store.fill(store.nodes[0], range(10, 11))
         store.expect(store.nodes[0], range(3))
@@ -210,6 +212,19 @@ def validators_without_their_records_sign_nothing_twice() -> None:
         assert not any('equivocated' in node.log.read_text() for node in network.nodes)
 
 
+def run_side_by_side(tests: list[Callable[[], None]]) -> int:
+    """These tests mostly wait for elections."""
+    def begun(test: Callable[[], None]) -> Callable[[], None]:
+        future = threads.submit(test)
+        return functools.wraps(test)(lambda: future.result())
+
+    threads = ThreadPoolExecutor(3)
+    try:
+        return int(run([begun(test) for test in tests if ''.join(sys.argv[1:]) in test.__name__]))
+    finally:
+        threads.shutdown(cancel_futures=True)
+
+
 TESTS = [from_a_file('etcd', 'raft', 3, etcd_store), from_a_file('zookeeper', 'zab', 3, zookeeper_store),
          from_a_file('consul', 'multi_paxos', 3, consul_store), from_a_file('redis', 'paxos', 3, redis_store),
          from_a_file('redis', 'gossip', 3, redis_store), from_a_file('etcd', 'pbft', 4, etcd_store),
@@ -217,4 +232,4 @@ TESTS = [from_a_file('etcd', 'raft', 3, etcd_store), from_a_file('zookeeper', 'z
          an_empty_directory_is_noticed_when_the_others_return, validators_without_their_records_sign_nothing_twice]
 
 if __name__ == '__main__':
-    sys.exit(run([test for test in TESTS if ''.join(sys.argv[1:]) in test.__name__]))
+    sys.exit(run_side_by_side(TESTS))

@@ -8,10 +8,10 @@ import sys
 import tempfile
 from pathlib import Path
 
-from cluster import run, stop, wait_for
+from cluster import stop, wait_for
 from ensemble import Ensemble, znode
 from members import Site, started
-from old_image_test import LONG, last_words
+from old_image_test import LONG, last_words, run_side_by_side
 from pool import Node, Pool, read
 
 
@@ -136,4 +136,4 @@ TESTS = [a_first_member_of_a_pool_is_told_to_join, a_lone_founder_founds_no_seco
          a_cluster_with_another_name_replaces_the_old_one_in_place, a_pool_finds_itself_at_other_addresses]
 
 if __name__ == '__main__':
-    sys.exit(run([test for test in TESTS if ''.join(sys.argv[1:]) in test.__name__]))
+    sys.exit(run_side_by_side(TESTS))

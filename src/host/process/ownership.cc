@@ -23,9 +23,9 @@ namespace fs = std::filesystem;
 // Others' files in the same directory keep their owner: etcd's data, a configuration, lost+found.
 bool is_of_a_node(std::string_view name) {
   namespace wal = storage::wal;
-  constexpr std::string_view names[] = {"LOCK",      "identity",   "log",         "state",
-                                        "restoring", "node.key",   "member.keys", "foreign-files",
-                                        "fixtures",  "old-cluster"};
+  constexpr std::string_view names[] = {"LOCK",     "identity",    "log",           "state",    "restoring",
+                                        "node.key", "member.keys", "foreign-files", "fixtures", "old-cluster",
+                                        "starts",   "peer-marks",  "outdated"};
   return std::ranges::count(names, name) != 0 || name.starts_with("new-cluster.") ||
          wal::parse_segment_name(name) || wal::parse_spare_name(name) || wal::parse_newest_name(name) ||
          wal::parse_damaged_name(name);

@@ -4,6 +4,7 @@
 #include <csignal>
 #include <thread>
 
+#include <boost/asio/signal_set.hpp>
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
@@ -160,6 +161,18 @@ std::expected<void, std::string> check_new_keyspaces(runtime::Node& node, const 
   _exit(exit_failed);
 }
 
+// Gives the other nodes their chance to show that this one has lost data, before it serves any client.
+// Returns false if a signal has asked the node to stop meanwhile.
+bool meet_peers(runtime::Node& node, const Config& config, std::chrono::milliseconds at_least) {
+  const auto signalled = std::make_shared<bool>(false);
+  boost::asio::signal_set signals(node.context(), SIGINT, SIGTERM);
+  signals.async_wait([signalled](boost::system::error_code cancelled, int) { *signalled = !cancelled; });
+  node.wiring().use_seeds(config.pool.seeds, config.peer_tls.has_value());
+  if (const auto current = node.wiring().await_peers(at_least); !current)
+    end_at_once(with_replacement_steps(current.error(), config));
+  return !*signalled;
+}
+
 struct Admitted {
   std::optional<runtime::Identity> identity;  // none if a signal ends the wait for it
   std::optional<cluster::Delta> seed{};       // of a node that joins a pool
@@ -217,9 +230,7 @@ std::expected<Exit, std::string> run_checked(Config& config) {
   if (!node) return std::unexpected(node.error());
   spdlog::info("node {:x} ({}) of cluster {:x}, start {}", (*node)->id().value, config.name,
                (*node)->cluster().value, (*node)->incarnation());
-  (*node)->wiring().use_seeds(config.pool.seeds, config.peer_tls.has_value());
-  if (auto current = (*node)->wiring().await_peers(listening); !current)
-    end_at_once(with_replacement_steps(current.error(), config));
+  if (!meet_peers(**node, config, listening)) return exit_ok;
   if (auto sound = check_new_keyspaces(**node, config); !sound) return std::unexpected(sound.error());
   Services services(**node, pool, config, shares, opened_in);
   if (auto serving = services.start([] { notify_service_manager("READY=1"); }); !serving)
