@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "cluster/placement.h"
+#include "cluster/policy.h"
 #include "cluster/shard_groups.h"
 #include "cluster/witnesses.h"
 #include "core/id_text.h"
@@ -36,6 +37,15 @@ Ruled check(const Machine& machine) {
       }))
     return refuse("a node has at most 8 addresses, of at most {} printable characters", longest);
   return {};
+}
+
+Ruled edit_changes(Spec& spec, const Amend& amend) {
+  for (const auto& [key, value] : amend.changes)
+    value ? void(spec.changes[key] = *value) : void(spec.changes.erase(key));
+  std::size_t bytes = 0;
+  for (const auto& [key, value] : spec.changes) bytes += key.size() + value.size();
+  if (bytes <= most_settings_bytes) return {};
+  return refuse("the settings of a keyspace have at most {} bytes", most_settings_bytes);
 }
 
 class Rules {
@@ -118,6 +128,7 @@ class Rules {
       row.pinned = amend.pinned.value_or(row.pinned);
       row.gateways = amend.gateways.value_or(row.gateways);
       row.bytes = amend.bytes.value_or(row.bytes);
+      if (auto fits = edit_changes(row.spec, amend); !fits) return fits;
       if (amend.replicas) {
         if (row.pinned) return refuse("keyspace '{}' is pinned to its members: add --movable", row.spec.name);
         if (auto fits = check_replicas(row, *amend.replicas); !fits) return fits;
@@ -244,6 +255,18 @@ class Rules {
   Ruled operator()(const SetToken& set) {
     if (set.renew || delta_.head.token.empty()) delta_.head.token = set.token;
     return {};
+  }
+
+  // A replica of release 0.3 refuses this command as unknown. While there may be one, all must refuse it.
+  Ruled operator()(const SetPolicy& set) {
+    if (auto able = all_nodes_upgraded(*atlas_); !able) return able;
+    const auto before = stored_policy(*atlas_);
+    const auto after = before ? changed(*before, set) : before;
+    if (!after) return std::unexpected(after.error());
+    return edit(directory_serial, [&](KeyspaceRow& row) -> Ruled {
+      if (*after != *before) row.spec.settings = stored_form(*after);
+      return {};
+    });
   }
 
  private:

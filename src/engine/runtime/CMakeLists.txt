@@ -1,6 +1,6 @@
 quorate_library(runtime
   SOURCES background.cc data_directory.cc files.cc holdings.cc identity.cc keys.cc links.cc log_writer.cc meeting.cc
-          node.cc reactor.cc reactors.cc real_io.cc restore.cc side.cc time_slice.cc
+          last_stop.cc node.cc reactor.cc reactors.cc real_io.cc restore.cc side.cc time_slice.cc
           data_loss.cc features.cc peer_finder.cc peer_marks.cc progress.cc progress_check.cc
   DEPENDS quorate_core quorate_storage quorate_node_core quorate_net Boost::boost spdlog::spdlog Threads::Threads)
 quorate_test(runtime

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <iostream>
+#include <map>
 #include <memory>
 
 #include <fmt/format.h>
@@ -37,7 +38,12 @@ const PoolKeyspace& the_keyspace(const PoolState& pool) {
 int create_keyspace(const Command& command, const quoratepb::PoolCreate& create) {
   quoratepb::PoolChangeRequest request;
   *request.mutable_create() = create;
-  change_pool(command, request);
+  const auto created = change_pool(command, request);
+  // The password is told before the wait, which may fail. Scripts read it from the JSON.
+  if (command.format() != Format::json && !created.login().empty()) {
+    print(created.login() + "\n");
+    if (!created.password().empty()) print("password " + created.password() + "\n");
+  }
   // Another endpoint may answer, which has not heard of it yet.
   const PoolState pool = await_pool(
       command, create.name(),
@@ -46,7 +52,8 @@ int create_keyspace(const Command& command, const quoratepb::PoolCreate& create)
                                                                           : "the keyspace has no leader yet";
       },
       time_to_elect);
-  const PoolKeyspace& keyspace = the_keyspace(pool);
+  PoolKeyspace keyspace = the_keyspace(pool);
+  keyspace.set_password(created.password());
   print(command.format() == Format::json
             ? json(keyspace) + "\n"
             : fmt::format("Keyspace {} created, with replicas at {}\nendpoints {}\n", keyspace.name(),
@@ -64,7 +71,7 @@ void confirm_drop(const std::string& name) {
 }
 
 int drop_keyspace(const Command& command, const std::string& name, bool sure) {
-  const auto pool = look_at_pool(*command.connect(), name);
+  const auto pool = look_at_pool(*connect_to_pool(command), name);
   // The server tells why any other can not be dropped.
   const bool refused = pool && (pool->keyspaces().empty() || pool->keyspaces(0).from_file());
   if (!sure && !refused) confirm_drop(name);
@@ -87,6 +94,7 @@ void add_pool_verbs(Command& command) {
     std::uint32_t port = 0;
     std::uint32_t replicas = 0;
     std::vector<std::string> settings;
+    bool open = false;
     bool sure = false;
   };
   const auto asked = std::make_shared<Asked>();
@@ -97,6 +105,7 @@ void add_pool_verbs(Command& command) {
     request.set_protocol(asked->protocol);
     request.set_port(asked->port);
     request.set_replicas(asked->replicas);
+    request.set_open(asked->open);
     for (const auto& setting : asked->settings) request.add_settings(setting);
     return create_keyspace(command, request);
   });
@@ -114,6 +123,7 @@ void add_pool_verbs(Command& command) {
       ->allow_extra_args(false)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
       ->type_name("KEY=VALUE");
+  create.add_flag("--open", asked->open, "give it no login, although the pool has one");
   drop.add_flag("--yes", asked->sure, "do not ask");
 }
 
@@ -150,6 +160,10 @@ std::string describe_pool_keyspace(const PoolState& pool, const PoolKeyspace& ke
   out += fmt::format("replicas {} ({})\nendpoints {}\n", fmt::join(places_of(pool, keyspace), ", "),
                      keyspace.pinned() ? "pinned" : fmt::format("{} wanted", keyspace.wanted_replicas()),
                      fmt::join(keyspace.addresses(), ","));
+  for (const auto& [key, value] :
+       std::map<std::string, std::string>(keyspace.changes().begin(), keyspace.changes().end()))
+    out += fmt::format("changed {}={}\n", key, value);
+  for (const auto& [node, why] : keyspace.failures()) out += fmt::format("not served by {}: {}\n", node, why);
   if (!keyspace.settings().empty()) out += "\n" + keyspace.settings() + "\n";
   return out;
 }

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "backup/stream.h"
 #include "core/node_info.h"
 #include "etcd/model/etcd_model.h"
 #include "replica/far/level.h"
@@ -20,7 +21,6 @@ class Exchange;
 
 namespace quorate::api::etcd {
 
-class PoolAdmin;
 class Shards;
 
 class Backend {
@@ -73,6 +73,11 @@ class Backend {
   }
   // Gives back the space of what was deleted; `done` is called when that is over.
   virtual void defragment(std::function<void(storage::IoResult<void>)> done) { done({}); }
+  // A backup that has every write which was acknowledged before this call. `content` is called once that is
+  // so.
+  [[nodiscard]] virtual backup::StreamPtr backup_file(std::function<backup::StreamPtr()> content) {
+    return backup::sealed({.model = "etcd"}, content());
+  }
   // Reading all of the state showed that it is not whole.
   virtual void damaged(const std::string& /*what*/) {}
   // How large the state may become, in Statistics::bytes; 0: there is no bound.
@@ -83,27 +88,12 @@ class Backend {
   [[nodiscard]] virtual bool has_room(std::uint64_t bytes) const {
     return quota() == 0 || const_cast<Backend&>(*this).statistics().bytes + bytes < quota();
   }
-  // What the node carries, this keyspace and others.
-  struct Carried {
-    std::string name;
-    replica::Generation generation;
-    NodeId leader;
-    Index applied;
-  };
-  [[nodiscard]] virtual std::vector<Carried> keyspaces() const { return {}; }
-  [[nodiscard]] virtual std::vector<std::string> protocols() const { return {}; }
-  // Refused in words.
-  using ProtocolSet = std::move_only_function<void(const std::expected<void, std::string>&)>;
-  virtual void set_protocol(const std::string& keyspace, const std::string& /*protocol*/, ProtocolSet done) {
-    done(std::unexpected("there is no keyspace '" + keyspace + "'"));
-  }
   // Whether every member would follow a log with such an ability of the model; else who would not.
   [[nodiscard]] virtual std::expected<void, std::string> all_able(const std::string& /*ability*/) const {
     return {};
   }
   // Tells why the release 0.MINOR can not take the cluster's data. The text is empty if it can.
   virtual void check_downgrade(int /*minor*/, std::move_only_function<void(std::string)> done) { done({}); }
-  [[nodiscard]] virtual PoolAdmin* pool() { return nullptr; }   // null: its clients do not run one
   [[nodiscard]] virtual bool managed() const { return false; }  // a pool chooses its members
   // Further metrics of the node in Prometheus' text form, for /metrics.
   virtual void write_metrics(std::string&) const {}

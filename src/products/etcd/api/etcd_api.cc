@@ -10,7 +10,6 @@
 #include "etcd/api/concurrency.h"
 #include "etcd/api/gateway.h"
 #include "etcd/api/health.h"
-#include "etcd/api/keyspaces.h"
 #include "etcd/api/kv.h"
 #include "etcd/api/learner.h"
 #include "etcd/api/lease.h"
@@ -20,6 +19,7 @@
 #include "etcd/api/pages.h"
 #include "etcd/api/receipts.h"
 #include "etcd/api/signed.h"
+#include "etcd/api/snapshot.h"
 #include "etcd/api/watch.h"
 #include "http/access.h"
 #include "http/grpc.h"
@@ -70,7 +70,6 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
         lease_(core),
         cluster_(core),
         maintenance_(core),
-        keyspaces_(core),
         concurrency_(core),
         auth_(core),
         signed_(core),
@@ -174,7 +173,6 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
     lease_.add_to(router);
     cluster_.add_to(router);
     maintenance_.add_to(router);
-    keyspaces_.add_to(router);
     concurrency_.add_to(router);
     auth_.add_to(router);
     signed_.add_to(router);
@@ -244,7 +242,6 @@ class EtcdApi::Dispatcher final : public http::Handler, public http::CallHost {
   LeaseService lease_;
   ClusterService cluster_;
   MaintenanceService maintenance_;
-  KeyspacesService keyspaces_;
   ConcurrencyService concurrency_;
   AuthService auth_;
   SignedService signed_;
@@ -274,6 +271,13 @@ void EtcdApi::sign_tokens(std::shared_ptr<const Jwt> jwt) {
 }
 std::vector<std::string> EtcdApi::methods() const { return dispatcher_->methods(); }
 std::vector<std::pair<std::string, std::string>> EtcdApi::routes() const { return dispatcher_->routes(); }
+backup::StreamPtr EtcdApi::backup_content() { return snapshot_content(dispatcher_->core); }
+void EtcdApi::admit(const http::CallPtr& call, bool needs_root, std::function<void(http::Status)> done) {
+  auto judge = [&callers = dispatcher_->core.callers, call, needs_root, done = std::move(done)] {
+    if (call->open()) done(callers.admit(*call, needs_root ? Needs::root : Needs::user));
+  };
+  dispatcher_->awaits(*call) ? dispatcher_->await(call, std::move(judge)) : judge();
+}
 void EtcdApi::stop() { dispatcher_->stop(); }
 void EtcdApi::raise_no_space() { dispatcher_->core.raise_no_space(); }
 void EtcdApi::leader_changed() { dispatcher_->leader_changed(); }

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "backup/log.h"
 #include "etcd/api/backend.h"
 #include "etcd/api/etcd_api.h"
 #include "etcd/api/upkeep.h"
@@ -22,6 +23,10 @@
 
 namespace quorate::server {
 
+[[nodiscard]] std::string etcd_objection(const Keyspace& keyspace);  // see DataModel::objection
+
+extern const backup::Format etcd_backup;
+
 class EtcdKeyspace final : public Service, private api::etcd::Backend {
  public:
   explicit EtcdKeyspace(const Served& served);
@@ -30,7 +35,11 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
   [[nodiscard]] std::expected<void, std::string> listen() override;
   void start(std::function<void()> ready) override;
   void shutdown(std::function<void()> done) override;
+  void quota_changed() override;
   [[nodiscard]] runtime::Keyspace& keyspace() override { return keyspace_; }
+  [[nodiscard]] backup::StreamPtr begin_backup(backup::Label label) override {
+    return backup::of_log(keyspace_, std::move(label), [this] { return api_->backup_content(); });
+  }
 
  private:
   void propose(Bytes command, replica::Done done) override {
@@ -81,21 +90,20 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
                           });
     });
   }
+  [[nodiscard]] backup::StreamPtr backup_file(std::function<backup::StreamPtr()> content) override {
+    return backup::of_log(keyspace_, backup::label_for(node_, config_, false), std::move(content));
+  }
   void damaged(const std::string& what) override;
   [[nodiscard]] std::uint64_t quota() const override { return config_.quota; }
   [[nodiscard]] std::uint64_t most_state_bytes() const override;
   [[nodiscard]] bool has_room(std::uint64_t bytes) const override {
     return !node_.low_on_space() && Backend::has_room(bytes);
   }
-  [[nodiscard]] std::vector<Carried> keyspaces() const override;
   [[nodiscard]] std::expected<void, std::string> all_able(const std::string& ability) const override {
     // Every release with a Byzantine protocol has signed clients. A traitor must not be able to deny it.
     if (keyspace_.byzantine() && ability == models::etcd::signed_clients_ability) return {};
     return node_.all_able(keyspace_, ability);
   }
-  [[nodiscard]] std::vector<std::string> protocols() const override { return node_.protocols(); }
-  void set_protocol(const std::string& keyspace, const std::string& protocol, ProtocolSet done) override;
-  [[nodiscard]] api::etcd::PoolAdmin* pool() override { return admin_; }
   [[nodiscard]] bool managed() const override { return managed_(); }
   void write_metrics(std::string& out) const override;
   void prove(Bytes command, replica::ProveDone done) override {
@@ -110,14 +118,15 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
     if (level.kind == linearizable || level.kind == lease) done = sharding_->behind_holder(std::move(done));
     server::read_at(keyspace_, level, [this] { return model().revision(); }, std::move(done));
   }
+  void tell_admin_service();
+  [[nodiscard]] std::string why_no_change(const std::string& keyspace, const std::string& protocol);
 
   runtime::Node& node_;
   runtime::Keyspace& keyspace_;
   const Config& node_config_;
   const Keyspace& config_;
-  api::etcd::PoolAdmin* admin_;
-  const cluster::Pool* pool_;
   std::function<bool()> managed_;
+  const bool reopened_;
   const http::Limits limits_;
   std::unique_ptr<Sharding> sharding_;
   api::etcd::Upkeep upkeep_;

@@ -1,8 +1,8 @@
 #include "ethereum/api/port.h"
 
+#include "backup/sender.h"
 #include "crypto/digest.h"
 #include "ethereum/api/conversation.h"
-#include "storage/seal.h"
 
 namespace quorate::api::ethereum {
 namespace {
@@ -16,49 +16,31 @@ class Download final : public http::Receiver {
 
   void body(std::string_view) override {}
   void body_end() override {
-    backend_.read([self = boost::intrusive_ptr(this)](const replica::Outcome<Index>& outcome) {
-      if (self->exchange_ == nullptr) return;
-      if (!outcome) return answer_in_text(*self->exchange_, 503, "too few members answered in time\n");
-      if (!self->backend_.books().head())
-        return answer_in_text(*self->exchange_, 503, "the ledger has no genesis yet\n");
-      self->backend_.begin_backup(
-          [self](std::unique_ptr<storage::BackupWriter> writer) { self->begin(std::move(writer)); });
-    });
+    if (!backend_.books().head()) return answer_in_text(*exchange_, 503, "the ledger has no genesis yet\n");
+    sender_ = std::make_unique<backup::Sender>(backend_.backup_file(), backup::sink_of(exchange_));
+    sender_->resume();
   }
   void writable() override {
-    const http::ReceiverPtr alive(this);
-    while (writer_ && !exchange_->finished() && exchange_->has_room()) {
-      std::string piece;
-      writer_->fill(piece, 128U << 10U);  // other clients wait while a piece is made
-      if (writer_->flaw()) return exchange_->abort();
-      checksum_.add(piece);
-      const bool last = writer_->done();
-      if (last) piece += checksum_.sum();
-      exchange_->write(http::Piece(Bytes::adopt(std::move(piece))));
-      if (last && exchange_ != nullptr) return exchange_->finish();
-    }
+    if (sender_) sender_->resume();
   }
   void closed() override {
     exchange_ = nullptr;
-    writer_.reset();
+    sender_.reset();
   }
 
  private:
-  void begin(std::unique_ptr<storage::BackupWriter> writer) {
-    if (exchange_ == nullptr) return;
-    writer_ = std::move(writer);
-    const http::Field type{"content-type", "application/octet-stream", true};
-    exchange_->expect_reader();
-    exchange_->respond(200, {&type, 1});
-    writable();
-  }
-
   Backend& backend_;
   http::Exchange* exchange_;  // null once it is closed
   std::shared_ptr<bool> place_;
-  std::unique_ptr<storage::BackupWriter> writer_;
-  storage::Sha256 checksum_;
+  std::unique_ptr<backup::Sender> sender_;
 };
+
+// Hashes are compared, so the time tells nothing of the token.
+bool bears_token(const http::Exchange& exchange, const std::string& token) {
+  const std::string_view field = exchange.header("authorization");
+  const bool bearer = field.starts_with("Bearer ") || field.starts_with("bearer ");
+  return bearer && !token.empty() && crypto::digest_of({field.substr(7)}) == crypto::digest_of({token});
+}
 
 }  // namespace
 
@@ -86,7 +68,7 @@ void Port::tell_news() {
 }
 
 bool Port::speaks_websocket(const http::Exchange& exchange) {
-  return exchange.path() == "/" && access_.allows_websocket(exchange);
+  return exchange.path() == "/" && is_client(exchange) && access_.allows_websocket(exchange);
 }
 
 void Port::handle(http::Exchange& exchange) {
@@ -94,11 +76,12 @@ void Port::handle(http::Exchange& exchange) {
   if (exchange.path() != "/" && !snapshot) return pages_.handle(exchange);
   if (exchange.version() != http::Version::websocket && access_.answered(exchange, http::Stake::effect))
     return;
+  if (!is_client(exchange))
+    return answer_in_text(exchange, 401,
+                          "this ledger takes its client_token, as \"Authorization: Bearer TOKEN\"\n");
   if (snapshot) {
     if (const std::string why = why_no_operator(exchange); !why.empty())
       return answer_in_text(exchange, 403, why + "\n");
-    if (const std::string why = ledger_.backend.why_no_backup(); !why.empty())
-      return answer_in_text(exchange, 501, why + "\n");
     if (backups_.use_count() > most_backups)
       return answer_in_text(exchange, 429, "too many snapshots are being taken at this node\n");
     return exchange.accept(new Download(ledger_.backend, exchange, backups_));
@@ -108,13 +91,15 @@ void Port::handle(http::Exchange& exchange) {
   Conversation::begin(*this, exchange);
 }
 
-// Hashes are compared, so the time tells nothing of the token.
+bool Port::is_client(const http::Exchange& exchange) const {
+  return settings_.client_token.empty() || bears_token(exchange, settings_.client_token) ||
+         bears_token(exchange, settings_.admin_token);
+}
+
 std::string Port::why_no_operator(const http::Exchange& exchange) const {
   if (settings_.admin_token.empty())
     return settings_.open ? "" : "this takes an operator, and the node has no keyspace.ethereum.admin_token";
-  const std::string_view field = exchange.header("authorization");
-  const bool bearer = field.starts_with("Bearer ") || field.starts_with("bearer ");
-  if (bearer && crypto::digest_of({field.substr(7)}) == crypto::digest_of({settings_.admin_token})) return {};
+  if (bears_token(exchange, settings_.admin_token)) return {};
   return "this takes the node's admin_token, as \"Authorization: Bearer TOKEN\" or with --token";
 }
 

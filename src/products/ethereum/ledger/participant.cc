@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "ethereum/ledger/dismissals.h"
+#include "ethereum/ledger/merge.h"
 #include "ethereum/ledger/signing_guard.h"
 #include "node/node.h"
 
@@ -145,13 +146,14 @@ chain::Settings Participant::settings() const {
                                             {"hashes", setup_.miner ? hashes : 0},
                                             {"restless", setup_.hash_rate == 0 ? 1 : 0}})
     made.options[name] = std::to_string(value);
+  if (records().contains(alone_record)) made.options["alone"] = "1";
   return made;
 }
 
 // From the last block that was executed. The later ones are rows, since there may be many.
 void Participant::begin_to_follow() {
   if (auto opened = executor_.open(); !opened)
-    return node().halt("keyspace '" + config().name + "': " + opened.error());
+    return fail("keyspace '" + config().name + "': " + opened.error());
   Recovered recovered{records(), {}, {}};
   auto cursor = state().cursor(own_table);
   for (cursor->seek(chain::block_prefix); cursor->valid() && cursor->key().starts_with(chain::block_prefix);
@@ -176,7 +178,7 @@ void Participant::drive(Call call) {
   call(env);
   if (const auto broken = follower_->check_invariants()) {
     close();
-    return node().halt("keyspace '" + config().name + "': " + *broken);
+    return fail("keyspace '" + config().name + "': " + *broken);
   }
   for (Effect& effect : out_.take()) {
     if (!gate_.holds(effect)) carry_out(effect);
@@ -234,6 +236,7 @@ void Participant::timer(TimerId id) {
 
 void Participant::receive(NodeId from, const Bytes& frame) {
   if (!follows() || frame.size() > most_frame_bytes || !std::ranges::binary_search(members_, from)) return;
+  if (records().contains(alone_record)) record(alone_record, {});
   if (auto own = message_in(frame)) return hear(from, *std::move(own));
   auto message = codec::decode<chain::Follower::Message>(frame);
   if (!message) return;

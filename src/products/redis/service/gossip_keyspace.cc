@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 
 #include "redis/api/port.h"
-#include "redis/ring/backup.h"
 #include "redis/ring/group.h"
 #include "redis/service/redis_backend.h"
+#include "redis/service/redis_backup.h"
 #include "redis/service/redis_keyspace.h"
 #include "registry/pool.h"
 
@@ -16,20 +16,33 @@ namespace {
 
 constexpr std::uint64_t largest_gossip_request = 4U << 20U;
 
-class GossipBackup final : public api::redis::Backup {
- public:
-  explicit GossipBackup(eventual::Walker& walker) : backup_(walker) {}
-  [[nodiscard]] bool done() const override { return backup_.done(); }
-  void next(Piece done) override {
-    backup_.next([done = std::move(done)](std::optional<std::string> piece) mutable {
-      piece ? done(*std::move(piece))
-            : done(std::unexpected("CLUSTERDOWN Too few nodes answer for some keys"));
-    });
-  }
+// A member leaves the ring first. The log removes it when it holds nothing.
+void leave_ring(const runtime::Keyspace& log, eventual::Group& group, NodeId member, admin::Changed done) {
+  const auto members = log.status().membership.members;
+  if (std::ranges::none_of(members,
+                           [&](const Member& each) { return each.id != member && each.role == Role::voter; }))
+    return done(std::unexpected("no voter would be left"));
+  const eventual::Layout& next = group.site().charter.next;
+  if (next.hosts.size() == 1 && next.find(member) != nullptr)
+    return done(std::unexpected("no member would be left to hold the keys"));
+  group.leave(member, [done = std::move(done)](bool taken) {
+    taken ? done({})
+          : done(std::unexpected("a change of the ring needs a majority of the voters; try again"));
+  });
+}
 
- private:
-  eventual::Backup backup_;
-};
+std::string why_ring_serves_nobody(const eventual::Group& group) {
+  const eventual::Site& site = group.site();
+  if (!site.serves()) return "this node has no place in the ring yet";
+  const eventual::Quorum quorum = site.quorum({});
+  const auto reached =
+      static_cast<std::size_t>(std::ranges::count_if(site.charter.members, [&](NodeId member) {
+        return member == site.self || group.peers().reachable(member);
+      }));
+  const std::size_t needed = std::min<std::size_t>(std::max(quorum.r, quorum.w), site.charter.members.size());
+  if (reached >= needed) return {};
+  return fmt::format("this node reaches {} of the ring's members, and R and W need {}", reached, needed);
+}
 
 class GossipBackend final : public api::redis::Backend {
  public:
@@ -39,11 +52,17 @@ class GossipBackend final : public api::redis::Backend {
     group_.execute(std::move(batch), std::move(done));
   }
   void read(models::redis::Batch batch, Answered done) override { write(std::move(batch), std::move(done)); }
+  [[nodiscard]] bool best_effort() const override { return group_.site().settings.best_effort; }
   [[nodiscard]] const models::redis::State& state() const override {
     state_.bytes = group_.site().store.totals().bytes;
     return state_;
   }
-  void begin_backup(BackupBegun done) override { done(std::make_unique<GossipBackup>(group_.walker())); }
+  [[nodiscard]] backup::StreamPtr backup_file(backup::Label label) override {
+    return backup_of_ring(group_, std::move(label));
+  }
+  [[nodiscard]] backup::Label backup_label() const override {
+    return backup::label_for(served_.node, served_.config, false);
+  }
 
   [[nodiscard]] api::redis::Standing standing() const override {
     const eventual::Site& site = group_.site();
@@ -65,7 +84,6 @@ class GossipBackend final : public api::redis::Backend {
     return standing;
   }
 
-  // A member leaves the ring first. The log removes it when it holds nothing.
   void change(const api::redis::Change& change, Changed done) override {
     using Kind = api::redis::Change::Kind;
     if (change.kind == Kind::protocol)
@@ -78,15 +96,7 @@ class GossipBackend final : public api::redis::Backend {
     const auto named =
         std::ranges::find(members, net::to_string(*address), &api::redis::Standing::Member::address);
     if (named == members.end()) return done(std::unexpected("no server has the address " + change.name));
-    if (named->voter && std::ranges::count(members, true, &api::redis::Standing::Member::voter) == 1)
-      return done(std::unexpected("no voter would be left"));
-    const eventual::Layout& next = group_.site().charter.next;
-    if (next.hosts.size() == 1 && next.find(member_at(named->id)) != nullptr)
-      return done(std::unexpected("no member would be left to hold the keys"));
-    group_.leave(member_at(named->id), [done = std::move(done)](bool taken) {
-      taken ? done({})
-            : done(std::unexpected("a change of the ring needs a majority of the voters; try again"));
-    });
+    leave_ring(served_.keyspace, group_, member_at(named->id), std::move(done));
   }
 
  private:
@@ -121,12 +131,18 @@ std::expected<node::MakeStateful, std::string> gossip_group(const Config& node, 
   eventual::Settings settings{
       .zone = node.pool.zone,
       .unix_us = [] { return static_cast<std::uint64_t>(api::redis::unix_microseconds()); },
-      .gossip = registry::for_pulse()};
+      .gossip = registry::for_pulse(),
+      .always_writable = true};
   for (const auto& [name, value] : keyspace.options) {
     const auto number = static_cast<std::uint32_t>(value);
+    if (name == "best_effort") {
+      if (value > 1) return std::unexpected("options.best_effort must be 0 or 1");
+      settings.best_effort = value == 1;
+      continue;
+    }
     if (name != "n" && name != "r" && name != "w" && name != "max_drift_ms")
       return std::unexpected("gossip has no option '" + one_line(name) +
-                             "'; it has n, r, w and max_drift_ms");
+                             "'; it has n, r, w, max_drift_ms and best_effort");
     if (value == 0) return std::unexpected("options." + name + " must be at least 1");
     if (name == "max_drift_ms") settings.max_drift = number * 1ms;
     if (name.size() == 1)
@@ -150,16 +166,23 @@ std::unique_ptr<BareService> serve_gossip(const Premises& premises, node::Statef
                       .answer_bytes = premises.answer_bytes,
                       .descriptors = premises.descriptors,
                       .door = premises.door,
+                      .admin = premises.admin,
                       .pool = premises.pool,
                       .managed = premises.managed,
-                      .observatory = premises.observatory};
+                      .observatory = premises.observatory,
+                      .backups = premises.backups};
   auto& its = static_cast<eventual::Group&>(group);
   return serve_redis_by(
       served, [&its](const Served& lasting) { return std::make_unique<GossipBackend>(lasting, its); },
       [&its](const Served& lasting, api::redis::Port& port) {
         return gossip_subject(lasting.config, its, port);
       },
-      [&its] { return its.site().serves(); });
+      [&its] { return its.site().serves(); },
+      {.obstacle = [&its] { return why_ring_serves_nobody(its); },
+       .needs_leader = false,
+       .remove_member = [&its, log = premises.log](
+                            NodeId member,
+                            admin::Changed done) { leave_ring(*log, its, member, std::move(done)); }});
 }
 
 }  // namespace quorate::server
