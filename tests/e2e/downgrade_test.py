@@ -41,10 +41,14 @@ def a_downgrade_holds_new_features_back() -> None:
 
 
 def release_0_2_can_not_take_a_keyspace_by_gossip() -> None:
-    second = f'[[keyspace]]\nname = "carts"\nmodel = "redis"\nprotocol = "gossip"\nlisten = "127.0.0.1:{free_port()}"\n'
+    carts = f'127.0.0.1:{free_port()}'
+    second = f'[[keyspace]]\nname = "carts"\nmodel = "redis"\nprotocol = "gossip"\nlisten = "{carts}"\n'
     with tempfile.TemporaryDirectory() as folder, alone(folder, 'etcd', second) as endpoint:
         told = verb(endpoint, 'downgrade', 'validate', '0.2')
         assert told.returncode != 0 and "keyspace 'carts'" in told.stderr, told
+        assert 'the protocol gossip' in verb(carts, 'downgrade', 'validate', '0.2').stderr
+        assert verb(carts, 'downgrade', 'validate', '0.3').returncode == 0
+        assert 'the target must be' in verb(carts, 'downgrade', 'validate', '0.30').stderr
 
 
 def every_model_of_every_node_counts() -> None:
@@ -61,6 +65,8 @@ def every_model_of_every_node_counts() -> None:
             wait_for('a split', lambda: pool.verb('shard', 'split', 'm', endpoints=f'127.0.0.1:{port}').returncode == 0)
             assert all(each in pool.refused('downgrade', 'validate', '0.2') for each in ('a pool', 'shards', 'gossip'))
             pool.do('downgrade', 'validate', '0.3')
+            wait_for('a new setting', lambda: pool.verb('keyspace', 'set', 'orders', '--set', 'bcrypt_cost=5').returncode == 0)
+            assert 'release 0.3 can not take' in pool.refused('downgrade', 'validate', '0.3')
 
 
 def only_root_founds_a_pool_by_a_transaction() -> None:

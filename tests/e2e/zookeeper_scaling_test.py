@@ -293,6 +293,7 @@ def logins_are_turned_on_step_by_step_and_keep_others_out() -> None:
             configure(jaas, steps)
             restart(servers, [3], three)
             says(servers, 3, cause)
+            wait_for('its port', lambda: word(servers.ports[3], 'ruok'))  # it opens once the peers have had their time
             assert not servers.mode(3)
         configure('QuorumServer { com.sun.security.auth.module.Krb5LoginModule required; };'
                   'Dialler { com.sun.security.auth.module.Krb5LoginModule required; };', 3)

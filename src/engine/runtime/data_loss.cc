@@ -50,7 +50,7 @@ bool DataLossDetector::was_always_alone() const {
     return each.second.members.size() == 1 && each.second.departing.empty();
   };
   return sole_founder_ && std::ranges::all_of(node_.roster().memberships(), has_only_this_node) &&
-         std::ranges::all_of(node_.keyspaces(), &node::Keyspace::replayed);
+         std::ranges::all_of(node_.keyspaces(), &node::Keyspace::applied_recovered_log);
 }
 
 // A cluster's id follows from its name and its first members. So a first member that has lost its disk founds

@@ -6,6 +6,7 @@
 
 #include "client/etcd.h"
 #include "command/command.h"
+#include "command/operator.h"
 #include "command/text/text.h"
 
 namespace quorate::cli {
@@ -45,7 +46,9 @@ EXAMPLES
       constexpr client::Rpc<Request, client::rpc::pb::DowngradeResponse> rpc{
           "/etcdserverpb.Maintenance/Downgrade"};
       request.set_action(action);
-      const std::string version = expect(command.connect()->call(rpc, request)).version();
+      Reached reached = reach(command);
+      const auto node = reached.has_etcd_api() ? command.connect() : std::move(reached.client);
+      const std::string version = expect(node->call(rpc, request)).version();
       print(command.format() == Format::json
                 ? fmt::format("{{\"version\":{}}}\n", json_string(version))
                 : fmt::format("Downgrade {} success, cluster version {}\n", name, version));
