@@ -138,7 +138,19 @@ std::expected<void, std::string> put_setting(toml::table& table, const std::stri
   return {};
 }
 
+std::map<std::string, std::string> first_users_of(const toml::table& table) {
+  std::map<std::string, std::string> found;
+  if (const toml::table* users = table[first_users_key].as_table()) {
+    for (const auto& [name, hash] : *users) found.emplace(name.str(), hash.value_or(std::string()));
+  }
+  return found;
+}
+
 }  // namespace
+
+std::map<std::string, std::string> first_users_in(const std::string& text) {
+  return first_users_of(toml::parse(text));
+}
 
 std::string whole_text_of(const Keyspace& keyspace) {
   toml::table table = keyspace.table.empty() ? table_of_flags(keyspace) : toml::parse(keyspace.table);
@@ -264,10 +276,7 @@ std::expected<Keyspace, std::string> keyspace_of(const KeyspaceText& told, const
   const bool hidden = table[loopback_key].value_or(false) && !is_loopback(host.listens);
   const bool admin = table[admin_key].value_or(false);
   const bool anonymous = table[anonymous_key].value_or(false);
-  std::map<std::string, std::string> first_users;
-  if (const toml::table* users = table[first_users_key].as_table()) {
-    for (const auto& [name, hash] : *users) first_users.emplace(name.str(), hash.value_or(std::string()));
-  }
+  auto first_users = first_users_of(table);
   for (const char* key : {loopback_key, admin_key, anonymous_key, first_users_key}) table.erase(key);
   table.insert_or_assign("name", told.name);
   table.insert_or_assign("model", told.model);

@@ -64,4 +64,7 @@ struct PoolHost {
 using net::is_loopback;
 [[nodiscard]] bool is_node_name(const std::string& name);  // or that of a zone
 
+// Returns the Keyspace::first_users that a text holds. Throws std::runtime_error if the text is not TOML.
+[[nodiscard]] std::map<std::string, std::string> first_users_in(const std::string& text);
+
 }  // namespace quorate::server

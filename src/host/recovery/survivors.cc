@@ -8,12 +8,14 @@
 #include <fmt/ranges.h>
 
 #include "cluster/shard_groups.h"
+#include "config/keyspace_text.h"
 #include "core/codec.h"
 #include "core/id_text.h"
 #include "process/memory_budget.h"
 #include "quorum/quorum.h"
 #include "recovery/or_throw.h"
 #include "runtime/holdings.h"
+#include "server/logins.h"
 #include "server/logless.h"
 #include "server/models.h"
 
@@ -185,7 +187,16 @@ Salvaged Survivors::salvage(const std::string& name, const server::Keyspace* con
     return keyspace;
   }
   const server::DataModel& model = *or_throw(server::find_data_model(keyspace.model));
-  salvage_log(keyspace, places, [&model] { return model.make(server::MemoryBudget().answers); });
+  // No log holds a keyspace's first users. A replay without them would judge rights wrongly, and leave it
+  // open.
+  const server::PasswordHashes first_users = keyspace.row != nullptr
+                                                 ? server::first_users_in(keyspace.row->spec.settings)
+                                                 : server::PasswordHashes();
+  salvage_log(keyspace, places, [&] {
+    auto made = model.make(server::MemoryBudget().answers);
+    if (model.logins->prepare != nullptr) model.logins->prepare(*made, first_users);
+    return made;
+  });
   if (!keyspace.state.empty() && model.sharding != nullptr) salvage_shards(keyspace, *model.sharding);
   return keyspace;
 }
