@@ -41,9 +41,11 @@ std::vector<fs::path> entries_of(const fs::path& directory) {
 }
 
 // The directories may be mount points, and may hold other files. So the node's files move one by one.
-void move_node_files(const fs::path& from, const fs::path& to) {
+// `stays` is a log directory within `from` that was named separately, and so moves its own files.
+void move_node_files(const fs::path& from, const fs::path& to, const fs::path& stays = {}) {
   for (const fs::path& path : entries_of(from)) {
-    if (!belongs_to_the_cluster(path)) continue;
+    std::error_code ignored;
+    if (!belongs_to_the_cluster(path) || fs::equivalent(path, stays, ignored)) continue;
     fs::create_directories(to);
     rename_durably(path, to / path.filename());
   }
@@ -97,7 +99,7 @@ void finish_exchange(const Location& node) {
         "the interrupted recovery had a log directory of its own: name it with --wal-dir");
   if (fs::exists(data / built)) {
     if (!log.empty()) move_node_files(log, log / old_data);
-    move_node_files(data, data / old_data);
+    move_node_files(data, data / old_data, log);
     rename_durably(data / built, data / moving_in);
   }
   if (!log.empty()) {

@@ -39,7 +39,7 @@ struct LogCopy {
   bool follows_log = true;  // false: only the state counts
 
   // Of two copies, the greater one has all that was committed in the other.
-  [[nodiscard]] auto rank() const { return std::tuple(generation, epoch, last); }
+  [[nodiscard]] auto rank() const { return std::tuple(generation, epoch, last, follows_log); }
 };
 
 // Nothing if the replica holds no data: it is a witness, or has not received a state yet. `unrecorded` is the
