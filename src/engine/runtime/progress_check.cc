@@ -35,6 +35,7 @@ void ProgressCheck::connection_changed(NodeId id, bool connected) {
   peer.connected = connected;
   peer.batch_told = 0;
   if (connected) return peer.keeps_marks ? ask(id, peer) : check_later();
+  peer.answered = false;
   peer.held.clear();
   peer.held_bytes = 0;
   if (!expected_.contains(id)) peers_.erase(id);

@@ -30,7 +30,9 @@ bool SigningGuard::allows(const chain::Follower& follower, Instant now) {
   if (std::exchange(height_, height) != height || !informed) still_since_.reset();
   if (!informed) return false;
   if (!still_since_) still_since_ = now;
-  if (height == 0 && terms_.founder) return true;
+  // Founders that have lost their disks together must have time to hear of the chain from another.
+  if (height == 0 && terms_.founder && (heard >= terms_.members || now - *still_since_ > least_standstill))
+    return true;
   const Duration standstill = std::chrono::milliseconds(slots_of_standstill * terms_.block_ms);
   return ends_with_new_blocks(follower.tree()) ||
          now - *still_since_ > std::max(standstill, least_standstill);
