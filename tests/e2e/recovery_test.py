@@ -5,12 +5,13 @@ import contextlib
 import re
 import shutil
 import sys
+import tempfile
 from collections.abc import Callable
 from pathlib import Path
 
 from cluster import ROOT, Gateway, b64, free_port, run, stop, wait_for
 from outage import LONG, Kind, Load, Site, Store, advised, contents, quorate
-from pool import Node
+from pool import Node, Pool
 
 PAGE = Path(ROOT, 'docs/guide/recovery.md').read_text()
 FORCE = '--force-new-cluster'
@@ -307,6 +308,24 @@ def an_interrupted_recovery_is_finished() -> None:
             shutil.rmtree(data)
 
 
+def a_keyspace_that_was_never_flushed_keeps_its_login() -> None:
+    """Its first users are in no log entry. The log is named separately, although it is in the data directory."""
+    root = ('--user', 'root:pw')
+    with tempfile.TemporaryDirectory() as folder, Pool(folder, 1, keyspace='bcrypt_cost = 4\n') as pool:
+        pool.do('user', 'add', 'root:pw')
+        pool.do('auth', 'enable')
+        port, node = free_port(), pool['n1']
+        pool.do(*root, 'keyspace', 'create', 'orders', '--port', str(port))
+        orders = f'{node.host}:{port}'
+        pool.do(*root, 'user', 'add', 'app:secret', endpoints=orders)
+        pool.do(*root, 'put', 'order', 'tea', endpoints=orders)
+        node.kill()
+        pool.do('recover', node.data, '--wal-dir', node.data + '/log', '--yes', endpoints=orders)
+        node.start()
+        wait_for('the order', lambda: 'tea' in pool.verb(*root, 'get', 'order', endpoints=orders).stdout, LONG)
+        assert 'user name is empty' in pool.refused('get', 'order', endpoints=orders)
+
+
 def for_kind(test: Callable[[Kind], None], kind: Kind) -> Callable[[], None]:
     def its() -> None:
         test(kind)
@@ -320,7 +339,8 @@ def main() -> int:
              *(for_kind(what_the_survivors_voted_for_is_kept, Kind('etcd', name, nodes=4)) for name in ('pbft', 'hotstuff')),
              survivors_that_contradict_each_other_are_refused, a_damaged_copy_gives_way_to_the_next_best,
              a_pool_goes_on_at_a_node_that_joined, the_furthest_directory_counts_and_a_damaged_one_is_named,
-             shards_come_from_several_nodes_with_their_transactions_and_leases, an_interrupted_recovery_is_finished]
+             shards_come_from_several_nodes_with_their_transactions_and_leases, an_interrupted_recovery_is_finished,
+             a_keyspace_that_was_never_flushed_keeps_its_login]
     return int(run([test for test in tests if not sys.argv[1:] or any(part in test.__name__ for part in sys.argv[1:])]))
 
 
