@@ -102,6 +102,8 @@ def test_a_node_that_joined_enforces_the_policy_and_the_first_members_file() -> 
         all_turned_away((newcomer(3, 'other', *token), 'none of the names'), (newcomer(4, 'lost', *token), 'is revoked'),
                         (newcomer(5, 'node'), 'wants a token'))
         pool.do('node', 'policy', '--admit', 'nobody', '--unrevoke', files.file('lost.pem'), '--allow', 'cn:node')
+        assert 'cn:spare' in pool.do('node', 'policy', '--allow', 'cn:spare')
+        pool.do('node', 'policy', '--disallow', 'cn:spare')
         stop(*(node.process for node in pool.nodes.values()))
         for node in pool.nodes.values():
             node.start()
