@@ -23,7 +23,7 @@ int list_nodes(const Command& command) {
   const auto cluster = may_have_pool ? connect_to_pool(command) : std::move(own.client);
   PoolState pool = may_have_pool ? survey_pool(*cluster) : PoolState();
   if (!pool.founded()) {
-    const auto listed = expect(cluster->call(client::rpc::member_list, pb::MemberListRequest()));
+    const auto listed = expect(cluster->call(client::rpc::member_list, etcdserverpb::MemberListRequest()));
     for (const auto& member : listed.members()) {
       auto& node = *pool.add_nodes();
       node.set_id(member.id());
