@@ -58,6 +58,16 @@ void save_keyspace(const Command& command, const Reached& guard, const quoratepb
                             "USER:PASSWORD"};
 }
 
+// json() prints a map as a list, as etcdctl does, and protobuf's parser does not read that.
+std::string list_as_json(const PoolState& list) {
+  google::protobuf::util::JsonPrintOptions options;
+  options.preserve_proto_field_names = true;
+  std::string text;
+  if (const auto made = google::protobuf::util::MessageToJsonString(list, &text, options); !made.ok())
+    throw Failure{kError, "the list of keyspaces can not be written: " + made.ToString()};
+  return text;
+}
+
 // A node that is cut off can not confirm its list, and the next one may.
 PoolState keyspaces_to_save(const Reached& guard, bool without_quorum) {
   if (!guard.has_admin) return survey_pool(*guard.client, true);
@@ -156,7 +166,7 @@ int save_cluster(const Command& command, const SaveOptions& options, const std::
   }
   if (failed.empty() || !list.keyspaces().empty()) {
     NewFile file(directory + "/" + (failed.empty() ? complete_list : incomplete_list));
-    file.write(json(list) + "\n");
+    file.write(list_as_json(list) + "\n");
     file.publish();
   }
   if (!failed.empty()) {
