@@ -38,6 +38,8 @@ def grow(site: Site, first: Node, advice: str) -> Node:
         new = site.node('new', 9, (1,), join=True)
         site.ask(first, *advised(advice, 'member add', NAME=new.name, URL=f'http://{new.host}:{site.peer}'))
     site.start(new)
+    if 'member promote' in advice:
+        site.ask(first, *advised(advice, 'member promote', NAME=new.name))
     return new
 
 

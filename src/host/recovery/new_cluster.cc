@@ -232,10 +232,12 @@ void NewCluster::plan_next_steps() {
                     keyspace.restart.file.empty() ? "" : " Copy " + file + " into that directory first."));
   }
   if (!by_hand) return;
-  steps.push_back(
-      std::string(pooled ? "For a pinned keyspace, add" : "Add") +
-      " each other member with `quorate member add NAME --peer-urls URL`. Start it with an empty data "
-      "directory and join = true in place of its id (--initial-cluster-state existing).");
+  // A second voter that is not running yet would take the quorum away from the only member.
+  steps.push_back(std::string(pooled ? "For a pinned keyspace, add" : "Add") +
+                  " each other member with `quorate member add NAME --peer-urls URL --learner`. Start it "
+                  "with an empty data "
+                  "directory and join = true in place of its id (--initial-cluster-state existing). When it "
+                  "has caught up, run `quorate member promote NAME`.");
 }
 
 runtime::RestoreConfig NewCluster::restore_of(const Kept& keyspace, const Location& built) const {
