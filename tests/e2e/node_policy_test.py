@@ -124,7 +124,8 @@ def test_a_file_that_lists_an_open_keyspace_first_opens_no_pool() -> None:
             pool.do('auth', 'enable')
             for words in (('node', 'token'), ('keyspace', 'create', 'a', '--port', str(free_port())),
                           ('node', 'policy', '--admit', 'nobody'), ('snapshot', 'save', '--all', pool.folder + '/backup')):
-                assert 'first' in pool.refused(*words, endpoints=f'{pool[careless].host}:{port}')
+                why = pool.refused(*words, endpoints=f'{pool[careless].host}:{port}')
+                assert 'first' in why, (words, why)
             # The first member's choice counts, and an open keyspace guards nothing.
             at_careful = pool.verb('node', 'token', '--user', 'root:pw', endpoints=f'{pool[careful].host}:{pool.port}')
             assert (at_careful.returncode == 0) == (careful == 'n1'), at_careful.stderr
