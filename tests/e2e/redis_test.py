@@ -71,7 +71,9 @@ def no_increment_is_lost_with_the_leader() -> None:
         assert 60 <= int(wait_for('the count', lambda: client('get', 'count'))) <= 60 + unknown
         os.kill(other['pid'], signal.SIGKILL)
         wait_for('its end', lambda: not alive(other['pid']))
-        assert client.refusal('get', 'count').startswith('CLUSTERDOWN') and client('ping') == 'PONG'
+        assert client.refusal('get', 'count').startswith('CLUSTERDOWN')
+        wait_for('it to tell balancers', lambda: client.info()['role'] == 'slave', 60)
+        assert client.refusal('ping').startswith('CLUSTERDOWN') and client('role')[0] == 'slave'
 
 
 def keys_expire_where_members_may_lie() -> None:
@@ -117,7 +119,7 @@ def a_password_tls_a_quota_metrics_and_a_backup() -> None:
             save = (QUORATE, 'snapshot', 'save', folder + '/backup', '--model', 'redis', '--command-timeout', '60s',
                     '--endpoints', f'127.0.0.1:{node.port}', '--cacert', files.file('ca.pem'))
             assert '--user default:PASSWORD' in tool(*save, code=1)
-            assert 'WRONGPASS' in tool(*save, '--user', 'default:no', code=1) and not os.path.exists(folder + '/backup')
+            assert 'refuses the login' in tool(*save, '--user', 'default:no', code=1) and not os.path.exists(folder + '/backup')
             tool(*save, '--user', 'default:se:cret')
         assert '"totalKey":2' in tool(QUORATE, 'snapshot', 'status', folder + '/backup', '--json')
         restored = Node(folder, 'n2')
