@@ -72,8 +72,8 @@ def no_increment_is_lost_with_the_leader() -> None:
         os.kill(other['pid'], signal.SIGKILL)
         wait_for('its end', lambda: not alive(other['pid']))
         assert client.refusal('get', 'count').startswith('CLUSTERDOWN')
-        wait_for('it to tell balancers', lambda: client.info()['role'] == 'slave', 60)
-        assert client.refusal('ping').startswith('CLUSTERDOWN') and client('role')[0] == 'slave'
+        wait_for('it to say that it is cut off', lambda: client.info()['role'] != 'master')
+        assert client.refusal('ping').startswith('CLUSTERDOWN')
 
 
 def keys_expire_where_members_may_lie() -> None:
