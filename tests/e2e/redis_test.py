@@ -119,7 +119,7 @@ def a_password_tls_a_quota_metrics_and_a_backup() -> None:
             save = (QUORATE, 'snapshot', 'save', folder + '/backup', '--model', 'redis', '--command-timeout', '60s',
                     '--endpoints', f'127.0.0.1:{node.port}', '--cacert', files.file('ca.pem'))
             assert '--user default:PASSWORD' in tool(*save, code=1)
-            assert 'WRONGPASS' in tool(*save, '--user', 'default:no', code=1) and not os.path.exists(folder + '/backup')
+            assert 'refuses the login' in tool(*save, '--user', 'default:no', code=1) and not os.path.exists(folder + '/backup')
             tool(*save, '--user', 'default:se:cret')
         assert '"totalKey":2' in tool(QUORATE, 'snapshot', 'status', folder + '/backup', '--json')
         restored = Node(folder, 'n2')
