@@ -190,6 +190,7 @@ def an_empty_directory_is_noticed_when_the_others_return() -> None:
         wait_for('its start', lambda: victim.log().count(', start 1') == 2, LONG)
         witness.start()
         assert victim.process.wait(LONG) == 1 and 'has already been bootstrapped' in victim.log()
+        witness.kill()  # it may still be starting
 
 
 def validators_without_their_records_sign_nothing_twice() -> None:
