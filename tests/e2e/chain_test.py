@@ -219,7 +219,8 @@ def holders_elect_delegates_and_a_silent_one_loses_its_seat() -> None:
         wait_for('another in its seat', lambda: producing(other) == set(wallets), LONG)
         grows(other, 5)
         network.start()
-        assert (staked := quorate(*standing)).returncode == 0, staked.stderr
+        # It has missed many blocks, and refuses clients while it catches up.
+        wait_for('its stake', lambda: quorate(*standing).returncode == 0, LONG)
         wait_for('its seat again', lambda: waiting in producing(silent), LONG)
 
 
