@@ -65,6 +65,10 @@ def every_model_of_every_node_counts() -> None:
             wait_for('a split', lambda: pool.verb('shard', 'split', 'm', endpoints=f'127.0.0.1:{port}').returncode == 0)
             assert all(each in pool.refused('downgrade', 'validate', '0.2') for each in ('a pool', 'shards', 'gossip'))
             pool.do('downgrade', 'validate', '0.3')
+            pool.create('locked', '--model', 'redis', '--set', 'redis.password=secret')
+            assert "redis.password in keyspace 'locked'" in pool.refused('downgrade', 'validate', '0.3')
+            pool.do('keyspace', 'drop', 'locked', '--yes')
+            pool.do('downgrade', 'validate', '0.3')
             wait_for('a new setting', lambda: pool.verb('keyspace', 'set', 'orders', '--set', 'bcrypt_cost=5').returncode == 0)
             assert 'release 0.3 can not take' in pool.refused('downgrade', 'validate', '0.3')
 

@@ -18,13 +18,15 @@ void add_downgrade_call(Service& service) {
     const std::string release = (request.version() + ".").substr(0, 4);
     if (release != "0.1." && release != "0.2." && release != "0.3.")
       return call->finish({http::Code::invalid_argument, "the target must be 0.3, 0.2 or 0.1"});
-    server::check_downgrade(service.premises().node, release[2] - '0', [call](std::string reason) {
-      if (!call->open()) return;
-      if (!reason.empty()) return call->finish({http::Code::failed_precondition, std::move(reason)});
-      etcdserverpb::DowngradeResponse response;
-      response.set_version(QUORATE_VERSION);
-      reply(*call, response);
-    });
+    server::check_downgrade(service.premises().node, service.premises().pool, release[2] - '0',
+                            [call](std::string reason) {
+                              if (!call->open()) return;
+                              if (!reason.empty())
+                                return call->finish({http::Code::failed_precondition, std::move(reason)});
+                              etcdserverpb::DowngradeResponse response;
+                              response.set_version(QUORATE_VERSION);
+                              reply(*call, response);
+                            });
   };
   service.add<Request>("/etcdserverpb.Maintenance/Downgrade", Needs::keyspace_manager, answer);
 }

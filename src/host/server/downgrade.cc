@@ -9,7 +9,9 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <toml++/toml.h>
 
+#include "cluster/pool.h"
 #include "core/one_line.h"
 #include "runtime/features.h"
 #include "runtime/links.h"
@@ -35,6 +37,28 @@ bool release_knows(int minor, std::string_view feature) {
   });
 }
 
+// A created keyspace keeps its settings in the pool's directory, where no operator can take them out of a
+// file. Release 0.3 would not serve a keyspace that has one of these.
+void add_new_settings(const cluster::Atlas& atlas, runtime::FeatureSurvey::Result& survey) {
+  constexpr std::string_view new_keys[] = {"first_users", "redis.password", "zookeeper.password",
+                                           "ethereum.client_token", "options.best_effort"};
+  for (const auto& [serial, row] : atlas.keyspaces()) {
+    if (row.from_file || serial == cluster::directory_serial) continue;
+    try {
+      const toml::table settings = toml::parse(row.spec.settings);
+      for (const std::string_view key : new_keys) {
+        if (settings.at_path(key))
+          survey.features.push_back({"the setting " + std::string(key), row.spec.name});
+      }
+      const bool had_no_quota =
+          settings.contains("quota") && (row.spec.model == "consul" || row.spec.model == "ethereum");
+      if (had_no_quota) survey.features.push_back({"a quota of the model " + row.spec.model, row.spec.name});
+    } catch (const toml::parse_error&) {
+      survey.features.push_back({"settings that can not be read", row.spec.name});
+    }
+  }
+}
+
 std::string reason_against(int minor, const runtime::FeatureSurvey::Result& survey) {
   std::set<std::string> named;
   std::vector<std::string> unknown;
@@ -53,11 +77,13 @@ std::string reason_against(int minor, const runtime::FeatureSurvey::Result& surv
 
 }  // namespace
 
-void check_downgrade(runtime::Node& node, int minor, std::move_only_function<void(std::string)> done) {
+void check_downgrade(runtime::Node& node, const cluster::Pool* pool, int minor,
+                     std::move_only_function<void(std::string)> done) {
   node::Lane& home = node.lanes().home();
-  home.run([&node, minor, answer = home.back(std::move(done))]() mutable {
+  home.run([&node, pool, minor, answer = home.back(std::move(done))]() mutable {
     node.wiring().features().collect(
-        [minor, tell = std::move(answer)](const runtime::FeatureSurvey::Result& survey) mutable {
+        [pool, minor, tell = std::move(answer)](runtime::FeatureSurvey::Result survey) mutable {
+          if (pool != nullptr) add_new_settings(pool->atlas(), survey);
           tell(reason_against(minor, survey));
         });
   });

@@ -44,6 +44,10 @@ EXAMPLES
   std::vector<std::string> logins;
   OfflineBackupOptions offline;
   auto& save_app = command.sub("save", "Save a snapshot.", [&] {
+    if (offline.chosen() && (!saving.model.empty() || !logins.empty()))
+      throw Failure{kError,
+                    "--model and --login are for a running cluster: a data directory names its models, and "
+                    "needs no login"};
     if (offline.chosen()) return save_from_directories(command, path, all, offline);
     return all ? save_cluster(command, saving, logins) : save_snapshot(command, saving);
   });
