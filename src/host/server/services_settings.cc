@@ -94,11 +94,12 @@ void Services::configure(Key key, Entrance& its, std::expected<Keyspace, std::st
     }
   }
   if (!wanted) spdlog::error("keyspace {}: this node can not serve it: {}", its.name, wanted.error());
+  const std::string failure = wanted ? "" : wanted.error();
   its.config = wanted ? std::make_shared<Keyspace>(*std::move(wanted)) : nullptr;
   its.agent.reset();
   if (its.config && its.door->is_open()) its.door->open(*its.config);
   const bool leaves = its.serving && its.serving->stopping && !its.serving->replaced;
-  if (!its.config || !leaves) its.failure = its.config ? "" : wanted.error();
+  if (!its.config || !leaves) its.failure = failure;
   if (!its.serving || leaves) return;
   its.serving->replaced = true;
   stop(*its.serving, [this, key] { reopen(key); });
