@@ -69,7 +69,7 @@ class EtcdKeyspace final : public Service, private api::etcd::Backend {
   }
   [[nodiscard]] std::uint64_t bytes_on_disk() const override { return node_.bytes_on_disk(); }
   void check_downgrade(int minor, std::move_only_function<void(std::string)> done) override {
-    server::check_downgrade(node_, pool_, minor, std::move(done));
+    server::check_downgrade(node_, listeners_.admin().premises().pool, minor, std::move(done));
   }
   [[nodiscard]] Head head() const override {
     // A seat that serves as a learner is a gateway. It has caught up, and is as ready as a voter.
