@@ -7,6 +7,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <fmt/format.h>
 
+#include "cluster/policy.h"
 #include "config/changed_settings.h"
 #include "config/declared_settings.h"
 #include "config/setting.h"
@@ -126,6 +127,8 @@ std::expected<SettingEdits, std::string> setting_edits(const quoratepb::PoolAmen
 
 void await_live_settings(boost::asio::io_context& io, const cluster::Pool& pool,
                          std::function<void(const std::expected<void, std::string>&)> done, int tries) {
+  // The directory knows this at once. After a restart, gossip can take half a minute to tell it.
+  if (cluster::all_nodes_upgraded(pool.atlas())) return done({});
   for (const auto& [id, node] : pool.atlas().nodes()) {
     if (!pool.atlas().has(id)) continue;
     const auto traits = pool.pulse().traits(id);
