@@ -23,9 +23,10 @@ namespace fs = std::filesystem;
 // Others' files in the same directory keep their owner: etcd's data, a configuration, lost+found.
 bool is_of_a_node(std::string_view name) {
   namespace wal = storage::wal;
-  constexpr std::string_view names[] = {
-      "LOCK",          "identity", "log",         "state",     "restoring", "node.key",   "member.keys",
-      "foreign-files", "fixtures", "old-cluster", "pool.seed", "starts",    "peer-marks", "outdated"};
+  constexpr std::string_view names[] = {"LOCK",       "identity",    "log",         "state",
+                                        "restoring",  "node.key",    "member.keys", "foreign-files",
+                                        "fixtures",   "old-cluster", "pool.seed",   "starts",
+                                        "peer-marks", "outdated",    "last-stop"};
   return std::ranges::count(names, name) != 0 || name.starts_with("new-cluster.") ||
          name.starts_with("recovered-") || wal::parse_segment_name(name) || wal::parse_spare_name(name) ||
          wal::parse_newest_name(name) || wal::parse_damaged_name(name);
