@@ -62,8 +62,8 @@ Policy policy_of(const std::optional<tls::Settings>& peer_tls, bool certificate_
   allow(cluster::host_name_prefix, peer_tls->allowed_hosts, peer_tls->allowed_host);
   if (peer_tls->crl.empty()) return policy;
   // The other nodes can not refuse what they are not told of. Then no certificate may be enough to join.
-  auto revoked = revocations_to_note(peer_tls->crl);
-  if (revoked) policy.revoked = *std::move(revoked);
+  const auto revoked = revocations_to_note(peer_tls->crl);
+  if (revoked) policy.revoked = *revoked;
   if (!revoked) policy.admits = cluster::Admits::token;
   return policy;
 }
@@ -126,9 +126,9 @@ void Enforcer::follow_revocation_list() {
   std::error_code missing;
   const auto written = std::filesystem::last_write_time(revocation_list_, missing);
   if (missing || std::exchange(list_written_, written) == written) return;
-  auto revoked = revocations_to_note(revocation_list_);
+  const auto revoked = revocations_to_note(revocation_list_);
   if (revoked) {
-    own_.revoked = *std::move(revoked);
+    own_.revoked = *revoked;
   } else {
     spdlog::warn("{}. Other nodes of a pool are not told of it, so a new node needs the token",
                  revoked.error());

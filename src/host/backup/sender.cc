@@ -40,7 +40,8 @@ void Sender::run(const std::shared_ptr<State>& state) {
 
 Sender::Sink sink_of(http::Exchange* const& exchange) {
   const auto take = [&exchange](Next piece) {
-    const http::ReceiverPtr receiver = exchange->receiver();  // each step may close the exchange
+    // Each step may close the exchange, and the receiver must outlive this call.
+    const http::ReceiverPtr receiver(exchange->receiver().get());
     if (!piece && exchange->responded()) return exchange->abort();
     if (piece && piece->bytes.empty() && !piece->last) return;
     if (!exchange->responded()) {
