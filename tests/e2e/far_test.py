@@ -128,7 +128,7 @@ def a_witness_brings_its_tail_to_a_member_that_is_behind() -> None:
         sites.start(1)
         put(second, 'key/last', 'v')
         assert len(wait_for('a read', lambda: Gateway(second).keys('key/'))) == 51
-        wait_for('the full member to lead', lambda: roles(third)[1] == 'leader')
+        wait_for('the full member to lead', lambda: roles(second)[1] == 'leader')
         assert verb('get', 'key/1', '--endpoints', third, '--command-timeout', '1s').returncode != 0
         sites.start(0)
         assert len(wait_for('a read', lambda: Gateway(first).keys('key/'))) == 51

@@ -9,7 +9,8 @@ import tempfile
 from collections.abc import Callable
 from pathlib import Path
 
-from cluster import ROOT, Gateway, b64, free_port, run, stop, wait_for
+from cluster import QUORATE, ROOT, Gateway, b64, free_port, run, stop, wait_for
+from members import execute
 from outage import LONG, Kind, Load, Site, Store, advised, contents, quorate
 from pool import Node, Pool
 
@@ -322,7 +323,7 @@ def a_keyspace_that_was_never_flushed_keeps_its_login() -> None:
         pool.do(*root, 'user', 'add', 'app:secret', endpoints=orders)
         pool.do(*root, 'put', 'order', 'tea', endpoints=orders)
         node.kill()
-        pool.do('recover', node.data, '--wal-dir', node.data + '/log', '--yes', endpoints=orders)
+        execute(QUORATE, 'recover', node.data, '--wal-dir', node.data + '/log', '--yes')
         node.start()
         wait_for('the order', lambda: 'tea' in pool.verb(*root, 'get', 'order', endpoints=orders).stdout, LONG)
         assert 'user name is empty' in pool.refused('get', 'order', endpoints=orders)
