@@ -87,7 +87,8 @@ class Browser:
 
     def complaints(self):
         """What the page wrote on its console since the last call: an error of a script, say."""
-        return [each['message'] for each in self.call('POST', self.session + '/se/log', {'type': 'browser'})]
+        said = [each['message'] for each in self.call('POST', self.session + '/se/log', {'type': 'browser'})]
+        return [message for message in said if not message.startswith('chrome://')]  # those are of the browser's own start page
 
     def picture(self, file):
         with open(file, 'wb') as out:

@@ -142,7 +142,7 @@ def test_replicas_of_a_dead_node_are_built_again_and_a_lost_disk_is_replaced() -
             before = {node['id'] for node in pool.survey()['nodes']}
             old.kill()
             shutil.rmtree(os.path.join(old.data, 'log'))
-            assert old.start().process.wait(60) == 1 and 'empty the data directory' in old.log()
+            assert old.start().process.wait(60) == 1 and f'empty {old.data}, and from now on' in old.log()
             shutil.rmtree(old.data)
             pool.join('spare', '--rebuild-after', '2s', host=old.host)
             wait_for('the old node to be forgotten',
@@ -164,6 +164,11 @@ def test_idle_keyspaces_sleep_and_serve_without_the_directory() -> None:
         for node in pool.running():
             node.kill()
         assert read(home.start(), alone, 'k') == 'alone'
+        # After the crash, the keyspace whose login guards the pool needs its quorum once.
+        assert 'has not caught up with a quorum' in pool.refused('nodes')
+        other = next(node for node in pool.nodes.values() if node is not home).start()
+        assert read(home, pool.port, 'first') == 'put'
+        other.kill()
         wait_for('a survey without a quorum', lambda: sorted(pool.states().values()) == ['alive', 'dead', 'dead'], 120)
 
 
