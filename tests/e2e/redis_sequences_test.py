@@ -45,7 +45,7 @@ zrangebylex W A A [limit,N,N]; zrevrangebylex W A A [withscores]; zrangestore Z 
 zremrangebyscore Z J J; zremrangebylex W A A; zunion 2 Z Z|a [weights,2,-1] [aggregate,min|aggregate,max] [withscores]
 zinter 0|1|2|2 Z Z|a [weights,.5,x|weights,3,0] [withscores]; zdiff 2 Z Z|a [withscores]; zunionstore Z 2 Z Z|a; zinterstore Z 2 Z Z
 zdiffstore Z 2 Z Z; zintercard 2 Z Z [limit,N]; sadd a F F*; type Q|Z|H; del Q|Z|H|B; rename Q Q; copy Q Q [db,1] [replace]
-copy Z Z replace; move Q 0|1|16; sort Q|Z [alpha] [desc] [limit,N,N] [get,#,get,w*] [store,q1]; sort_ro Q by w* [desc]; sort_ro W by nosort [desc]
+copy Z Z replace; move Q 0|1|16; sort Q|Z [alpha] [desc] [limit,N,N] [get,#,get,*w] [store,q1]; sort_ro Q by *w [desc]; sort_ro W by nosort [desc]
 xadd H [nomkstream] [maxlen,N|minid,I] + F V; xadd H + F V F,V*; xadd H + F V; xadd H I F V; xlen H; xrange H O O [count,N]
 xrevrange H O O [count,N]; xdel H I I*; xtrim H maxlen,N|minid,I; xread [count,N] [block,1] streams H H I|$ I; xsetid H +|I
 xgroup create H G 0|0|$|I [mkstream]; xgroup create H G 0 mkstream; xgroup setid H G 0|$|I [entriesread,N]; xgroup destroy H G
