@@ -11,6 +11,7 @@ import sys
 import tempfile
 
 from cluster import ROOT, b64, run
+from consul_cluster import Agent
 
 sys.path.insert(0, os.path.join(ROOT, 'tests', 'faults'))
 from campaign import Campaign  # noqa: E402
@@ -78,8 +79,8 @@ def replicas_that_differ_are_found():
                 cluster.end()
 
 
-def nobody_serves(cluster, acknowledged):
-    """No member that runs takes a write or answers a linearizable read, and none shows what was not acknowledged."""
+def nobody_serves(cluster):
+    """No member that runs takes a write or answers a linearizable read, and since all have crashed, none a stale one."""
     running = [node for node in cluster.nodes if node.running()]
     asked = [(node, path, request) for node in running for path, request in (
         ('/v3/kv/put', {'key': b64('key'), 'value': b64('too much')}), ('/v3/kv/range', {'key': b64('key')}))]
@@ -94,8 +95,8 @@ def nobody_serves(cluster, acknowledged):
         answers = [answer for answer in pool.map(lambda each: ask(*each), asked) if answer]
     assert not answers, f'served without a quorum that is whole: {answers}'
     for node in running:
-        shown = call(node.endpoint, '/v3/kv/range', {'key': b64('key'), 'serializable': True}).get('kvs', [])
-        assert all(kv['value'] in acknowledged for kv in shown), (node.name, shown)
+        stale = Agent(int(node.endpoint.rpartition(':')[2])).call('POST', '/v3/kv/range', {'key': b64('key'), 'serializable': True})
+        assert stale.status == 503 and 'has not caught up with a quorum' in stale.text, (node.name, stale)
 
 
 def all_wait_where_logs_of_a_majority_are_damaged():
@@ -129,15 +130,15 @@ def all_wait_where_logs_of_a_majority_are_damaged():
                 for node, said in says_so:
                     wait_for(f'{node.name} to say that it was damaged', said)
                 for node in cluster.nodes:
-                    wait_for(f'{node.name} to run', lambda node=node: node.status(2))
-                nobody_serves(cluster, acknowledged)
+                    wait_for(f'{node.name} to run', node.answers)
+                nobody_serves(cluster)
                 for node in (first, second):
                     node.kill()
-                nobody_serves(cluster, acknowledged)  # the third alone
+                nobody_serves(cluster)  # the third alone
                 for node in (first, second):
                     node.start()
-                    wait_for(f'{node.name} to run again', lambda node=node: node.status(2))
-                nobody_serves(cluster, acknowledged)
+                    wait_for(f'{node.name} to run again', node.answers)
+                nobody_serves(cluster)
             for node in cluster.nodes:
                 assert node.running(), node.last_words()
                 assert node.times_said('has recovered the entries') == 0, node.last_words()

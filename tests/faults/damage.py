@@ -70,7 +70,7 @@ def refuses_since_there_were_two(cluster, node):
     That can be only for a while after there were so few."""
     if time.monotonic() - cluster.narrow > 30:
         return False
-    wait_for(f'{node.name} to answer or to refuse', lambda: not node.running() or node.status(2))
+    wait_for(f'{node.name} to answer or to refuse', lambda: not node.running() or node.answers())
     return not node.running() and 'without this node there is no quorum' in node.last_words()
 
 
@@ -189,7 +189,7 @@ def has_its_state_again(cluster, node, what, repairs, repaired):
     can not: refuse to start; then it is replaced); where it was not, go on."""
     for _ in range(2):  # what cannot be read shows at the start, or soon after it: then it is set aside by the next one
         node.start()
-        wait_for(f'{node.name} to answer or to end', lambda: not node.running() or node.status(2))
+        wait_for(f'{node.name} to answer or to end', lambda: not node.running() or node.answers())
         if node.running() or 'Corruption' not in node.last_words():
             break
     if node.running():

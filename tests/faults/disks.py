@@ -12,7 +12,7 @@ def up_with_room(node):
     """Whether a node stops or waits on a full disk is its choice; once there is room it must work, after a start if it
     stopped. Ending may take a moment."""
     time.sleep(0.2)
-    wait_for(f'{node.name} to answer or to end on a full disk', lambda: not node.running() or node.status(2))
+    wait_for(f'{node.name} to answer or to end on a full disk', lambda: not node.running() or node.answers())
     if not node.running():
         if node.process.returncode < 0:
             raise Trouble(f'{node.name} died of signal {-node.process.returncode} on a full disk: {node.last_words()}')

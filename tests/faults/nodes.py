@@ -215,6 +215,10 @@ flush_after_entries = {self.cluster.flush_after}
     def status(self, timeout=2):
         return call(self.endpoint, '/v3/maintenance/status', {}, timeout)
 
+    def answers(self) -> bool:
+        """Whether it has started. After a crash it refuses status() until it has caught up with a quorum."""
+        return self.metric('etcd_server_has_leader') is not None
+
     def metric(self, name):
         """Its value in /metrics, or None."""
         with urllib.request.urlopen(f'http://{self.endpoint}/metrics', timeout=2) as answer:
