@@ -5,7 +5,7 @@ import subprocess
 
 from cluster import QUORATE, wait_for
 
-BUILD = os.environ.get('QUORATE_BUILD') or os.path.dirname(os.path.dirname(os.path.dirname(os.path.realpath(QUORATE))))
+BUILD = os.environ.get('QUORATE_BUILD') or os.path.realpath(QUORATE).removesuffix('/src/apps/cli/quorate')
 
 
 class Bank:

@@ -143,8 +143,10 @@ def survivors_that_contradict_each_other_are_refused() -> None:
     with Site(Kind('etcd', 'pbft')) as site:
         for life, node in enumerate(site.nodes):
             site.start(*site.nodes)
-            site.ask(node, 'put', 'life', str(life))
-            stop(*(each.process for each in site.nodes))
+            for _ in range(5):
+                site.ask(node, 'put', 'life', str(life))
+            for each in site.nodes:
+                each.kill()  # a clean stop would flush the states, and only logs can be compared at any entry
             Path(node.data).rename(site.folder / f'life{life}')
             shutil.rmtree(site.nodes[1 - life].data)
         assert 'one of them lies' in quorate('recover', site.folder / 'life0', site.folder / 'life1', '--yes', fails=True)
