@@ -117,7 +117,7 @@ class Doctor {
                   down.empty()
                       ? "Wait until they have recovered."
                       : fmt::format("Start {}. If they run, then {} is cut off: ask one of them. If they are "
-                                    "lost for good, see docs/guide/backup.md.",
+                                    "lost for good, see docs/guide/recovery.md.",
                                     listed(down), name(overview_.self)));
     }
     if (keyspace.has_leaders && keyspace.leader.none()) {
